@@ -1,6 +1,8 @@
 # Values for the official NATS chart that let `natsctl controller` manage Pod replacement:
 #
 #   helm upgrade nats nats/nats -f your-values.yaml -f values.yml
+reloader:
+  enabled: false                                       # the controller reloads configs and certificates, after checking them
 podTemplate:
   configChecksumAnnotation: true                       # config changes update the template, so they are checked and rolled out
 statefulSet:

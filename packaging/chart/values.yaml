@@ -32,7 +32,8 @@ rbac:
 statefulSets: []
 
 webhook:
-  # Prepares Pods for eviction and rejects scale-downs that would remove streams. Installing it requires cluster-wide permissions.
+  # Prepares Pods for eviction, rejects scale-downs that would remove streams, and lets server-side apply set OnDelete.
+  # Installing it requires cluster-wide permissions.
   enabled: true
   # After this timeout, an eviction is allowed regardless of cluster health. Keep it below your provider's drain timeout.
   evictionTimeout: 10m

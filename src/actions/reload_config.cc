@@ -211,12 +211,28 @@ Result<void> wait_for_mesh(Context& context) {
   return Error(ErrorCode::refused, "routes did not reconnect: " + gates::main_cause(results).text);
 }
 
+// Makes sure that the reload reads the files that were checked, and not an earlier version of them.
+Result<void> sync_files(Context& context,
+                        const plan::Node& node,
+                        const config::ServerConfig& next) {
+  auto files = next.tls_files();
+  files.insert(next.files().begin(), next.files().end());
+  if (TRY(context.executors.at(node.name)->sync_files({files.begin(), files.end()}))) return {};
+  Error error(ErrorCode::refused,
+              node.name +
+                  " was not reloaded, because natsctl cannot confirm that the server sees the new "
+                  "files. They may be mounted with subPath, or the image may have no `cat`");
+  error.risks = {kRestartRequired.id};
+  return error;
+}
+
 Result<void> load_new_config(Context& context) {
   std::vector<ReloadObserver> observers;
   bool has_new_certificates = false;
   for (const auto* node : members_of_step(context)) {
     const auto next = TRY(config::read_server_config(*node, source_of_run(context)));
     const auto& current = next.replaced() ? *next.replaced() : next;
+    TRY(sync_files(context, *node, next));
     observers.push_back(TRY(ReloadObserver::start(context, *node, current.log_file())));
     const auto tls = next.tls(config::Listener::clients);
     if (!tls || !tls->verifies) continue;

@@ -242,7 +242,8 @@ Result<void> tear_down_temp_node(Context& context) {
 }
 
 // The runbook calls natsctl, because deriving the temporary node's config by hand is impractical.
-Lines add_commands(const Manual& manual, const playbook::Step&) {
+Lines add_commands(const Manual& manual, const playbook::Step& step) {
+  if (playbook::is_access_only(step)) return {manual.natsctl({"add-temp-node", "--access-only"})};
   return {manual.natsctl({"add-temp-node"})};
 }
 

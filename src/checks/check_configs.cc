@@ -48,6 +48,14 @@ const findings::Kind kConfigMaybeEdited(
          "as limits and connected users, and reports disruptive differences as `config-change`. "
          "The run stops if previously connected clients fail to authenticate."});
 
+const findings::Kind kConfigRejected(
+    {.id = "config-rejected",
+     .severity = findings::Severity::error,
+     .why = "The server would not start with this config.",
+     .explanation =
+         "natsctl validates each config by running `nats-server -t` with the target version. The "
+         "current version must also accept the config, so that a rollback is possible."});
+
 namespace {
 
 const findings::Kind kConfigUnreadable(
@@ -66,14 +74,6 @@ const findings::Kind kConfigInvalid(
          "nats-server detects some config errors only at startup, and `nats-server -t` does not "
          "report them. The running server is unaffected because it loaded an earlier config.",
      .source = "nats-server server/server.go, validateOptions"});
-
-const findings::Kind kConfigRejected(
-    {.id = "config-rejected",
-     .severity = findings::Severity::error,
-     .why = "The server would not start with this config.",
-     .explanation =
-         "natsctl validates each config by running `nats-server -t` with the target version. The "
-         "current version must also accept the config, so that a rollback is possible."});
 
 const findings::Kind kConfigUntested(
     {.id = "config-untested",

@@ -40,11 +40,14 @@ const findings::Kind kPendingRelease(
 
 const findings::Kind kDowngrade(
     {.id = "downgrade",
-     .severity = findings::Severity::note,
-     .why = "The servers may take longer to start than this playbook allows.",
+     .severity = findings::Severity::risk,
+     .why = "This is a downgrade, and an older version may not read all JetStream data.",
      .explanation =
-         "An older version may have to rescan the entire JetStream store. The `downgrade` playbook "
-         "allows extra time for this and observes the first server for longer."});
+         "An unexpected downgrade usually comes from a plan or Pod template that was not updated "
+         "after the last upgrade. A plan without release.version cannot go stale.\n\nTo downgrade "
+         "on purpose, use --playbook downgrade. It allows time for the older version to rescan the "
+         "JetStream store, and observes the first server for longer. Rollbacks do not raise this "
+         "risk, nor does reverting the Pod template of an unfinished rollout."});
 
 // Returns whether a restart alone brings the node to the plan's image.
 bool restarts_with_release(const Input& input, const plan::Node& node) {
@@ -93,6 +96,8 @@ findings::Findings check_release_change(const Input& input) {
   const bool is_half_done = std::ranges::any_of(input.now.nodes, [&](const auto& node) {
     return node.second.varz && node.second.varz->version == planned;
   });
+  // A rollout that failed at the last Pod has left no server on the previous version.
+  const bool takes_over = input.plan.policy.accept.mentions("unfinished-run");
 
   for (const auto* node : input.nodes) {
     const auto* sample = input.now.find(node->name);
@@ -104,8 +109,15 @@ findings::Findings check_release_change(const Input& input) {
     const auto what = fmt::format(
         "The server runs {}, but the plan specifies {}.", sample->varz->version, planned);
     if (input.release_change == ReleaseChange::none) {
-      if (restarts_with_release(input, *node)) continue;
-      if (is_half_done) {
+      if (restarts_with_release(input, *node)) {
+        if (is_downgrade && !is_half_done && !takes_over)
+          found.push_back(
+              kDowngrade.at(node->name,
+                            fmt::format("The server runs {}, but the Pod template has {}.",
+                                        sample->varz->version,
+                                        planned),
+                            "If that is not intended, correct the Pod template."));
+      } else if (is_half_done) {
         found.push_back(kHalfUpgraded.at(
             node->name,
             fmt::format(
@@ -118,7 +130,8 @@ findings::Findings check_release_change(const Input& input) {
     } else if (input.release_change == ReleaseChange::downgrade && !is_downgrade) {
       found.push_back(kWrongPlaybook.at(node->name, what, "Use an upgrade playbook."));
     } else if (input.release_change == ReleaseChange::any && is_downgrade) {
-      found.push_back(kDowngrade.at(node->name, what, "Use --playbook downgrade."));
+      found.push_back(kDowngrade.at(
+          node->name, what, "Correct the target version, or use --playbook downgrade."));
     }
   }
   return found;

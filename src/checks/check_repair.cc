@@ -138,14 +138,19 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
           name, "This server is still the meta leader.", "Stop the server, then check again."));
   }
 
-  for (const auto& gone : cluster::peers_outside_of(input.now)) {
+  const auto peers = cluster::peers_outside_of(input.now);
+  std::vector<std::string> names;  // a repair must name all of them at once
+  for (const auto& gone : peers)
+    names.push_back(gone.label());
+  for (const auto& gone : peers) {
     const auto& name = gone.label();
     if (!is_to_be_removed(options, gone)) {
-      found.push_back(kCannotRepair.at(
-          name,
-          "This meta group peer is not one of the running servers in the plan.",
-          platform::missing_server_remedy(input.plan) +
-              " If the server is permanently gone, add --remove-peer " + name + "."));
+      found.push_back(
+          kCannotRepair.at(name,
+                           "This meta group peer is not one of the running servers in the plan.",
+                           platform::missing_server_remedy(input.plan) +
+                               " If the server is permanently gone, use --remove-peer " +
+                               base::join(names, ",") + "."));
     } else if (!is_confirmed_down(input, gone)) {
       found.push_back(kCannotRepair.at(
           name,

@@ -116,6 +116,15 @@ class ReplacementCheck {
     found_.push_back(kStillReferenced.at(names_.leaving, what));
   }
 
+  // Returns `name` and the other missing peers, which a repair must remove at the same time.
+  std::string missing_peers(const std::string& name) const {
+    auto list = name;
+    for (const auto& gone : cluster::peers_outside_of(input_.now)) {
+      if (!gone.is_named(name) && !input_.plan.is_member(gone.label())) list += "," + gone.label();
+    }
+    return list;
+  }
+
   void check_other_peers() {
     for (const auto& gone : cluster::peers_outside_of(input_.now)) {
       if (!gone.is_named(names_.leaving) && !base::contains(all_, gone.label()) &&
@@ -124,7 +133,7 @@ class ReplacementCheck {
                "This meta group peer is not running.",
                platform::missing_server_remedy(input_.plan) +
                    " If the server is permanently gone, use natsctl repair --remove-peer " +
-                   gone.label() + ".");
+                   missing_peers(gone.label()) + ".");
     }
   }
 
@@ -147,7 +156,7 @@ class ReplacementCheck {
              "The server is down and may still hold streams.",
              platform::missing_server_remedy(input_.plan) +
                  " If the server is permanently gone, use natsctl repair --remove-peer " +
-                 names_.leaving + ".");
+                 missing_peers(names_.leaving) + ".");
 
     add_cleanup_note("Remove " + names_.leaving +
                      " from the other servers' routes and from your client URLs.");

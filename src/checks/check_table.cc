@@ -52,6 +52,7 @@ const std::vector<Check>& check_table() {
       {check_release_change, snapshot, {before_run, before_reload}},
       {check_pending_release, live_cluster, {before_run, before_node, before_cure}},
       {check_versions, snapshot, {before_run, before_rollback}},
+      {check_invalid_requests, live_cluster, {before_run, before_path}},
 
       // Configs
       {check_configs,

@@ -8,6 +8,7 @@
 // or reload (invariant I5).
 namespace checks {
 
+extern const findings::Kind kConfigRejected;
 extern const findings::Kind kConfigEdited;
 extern const findings::Kind kConfigMaybeEdited;
 extern const findings::Kind kPermissionRevoked;

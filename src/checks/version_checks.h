@@ -18,4 +18,10 @@ findings::Findings check_pending_release(const Input& input);
 // and validating each config with the current binary.
 findings::Findings check_versions(const Input& input);
 
+// The note for servers whose logs cannot show whether applications send such requests.
+extern const findings::Kind kStrictApi;
+
+// Searches the logs of the servers for JetStream API requests that 2.12 and later will reject.
+findings::Findings check_invalid_requests(const Input& input);
+
 }  // namespace checks

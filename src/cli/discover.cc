@@ -31,11 +31,6 @@ int write_snapshot(Session& session, const run::fs::path& file) {
 }
 
 int write_plan(const Globals& globals, const upgrade::PlanSource& source) {
-  if (source.is_file()) {
-    print_error(source.locations.front() + ": expected the URL of a server, not a file");
-    return run::kUsageError;
-  }
-
   const auto& out = source.save;
   const auto loaded =
       upgrade::discover_plan(globals, source, run::fs::absolute(out.empty() ? "plan.yaml" : out));
@@ -52,7 +47,9 @@ int write_plan(const Globals& globals, const upgrade::PlanSource& source) {
   print_line(fmt::format("{}: {}; {}natsctl check {}",
                          out,
                          base::count_of(loaded.plan->nodes.size(), "server"),
-                         source.names_release() ? "next, run: " : "set release.version, then run: ",
+                         source.names_release() || source.is_file()
+                             ? "next, run: "
+                             : "set release.version, then run: ",
                          base::shell_word(out)));
   return run::kSuccess;
 }

@@ -25,6 +25,11 @@ Command rehearse_command() {
                        "Rehearse without cluster access, using a file written by `natsctl discover "
                        "--snapshot`")
             ->type_name("FILE");
+        app.add_option("--config",
+                       options->config,
+                       "Rehearse a reload of this config file or directory first; {node} expands "
+                       "to each server's name")
+            ->type_name("PATH");
         app.add_option("--data",
                        options->data_limit,
                        "Maximum JetStream data to generate, before replication; default: 200MB")

@@ -17,6 +17,10 @@ Command make_temp_node_command(const std::string& name, const std::string& summa
   return {name, summary, [add](CLI::App& app) -> Run {
             auto options = std::make_shared<upgrade::TempNodeOptions>();
             add_cluster_options(app, options->source);
+            if (add)
+              app.add_flag("--access-only",
+                           options->access_only,
+                           "Accept no clients; only give natsctl access to every account");
             add_take_over_option(app, options->run_options);
             return [options, add](const Globals& globals) {
               return upgrade::change_temp_node(globals, *options, add);
@@ -28,7 +32,7 @@ Command make_temp_node_command(const std::string& name, const std::string& summa
 
 Command add_temp_node_command() {
   return make_temp_node_command(
-      "add-temp-node", "Start the temporary node and wait until it has joined the cluster", true);
+      "add-temp-node", "Start an extra server for clients to use during a manual upgrade", true);
 }
 
 Command remove_temp_node_command() {

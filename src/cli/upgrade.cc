@@ -121,18 +121,6 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   add_maintenance_options(app, source);
 }
 
-int report_missing_release(const upgrade::PlanSource& source) {
-  const auto version = std::ranges::find_if(source.locations, [](const std::string& word) {
-    return word == "latest" || (word.starts_with("2.") && std::ranges::count(word, '.') <= 2);
-  });
-  const bool is_given = version != source.locations.end();
-  print_error((is_given ? "the version must be passed with --to"
-                        : "no target version given; use --to or pass a plan file") +
-              (", for example:\n  natsctl upgrade --to " + (is_given ? *version : "latest")) +
-              " http://127.0.0.1:8222");
-  return run::kUsageError;
-}
-
 Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOptions&)) {
   auto options = std::make_shared<UpgradeOptions>();
   add_own_options(app, *options);
@@ -142,9 +130,8 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
   if (auto* edit = app.get_option_no_throw("--edit")) edit->excludes("--dry-run");
   add_run_options(app, options->run_options);
   return [options, dry_run](const Globals& globals) {
-    const auto& source = options->source;
-    if (source.playbook.empty() && !source.is_file() && !source.names_release())
-      return report_missing_release(source);
+    auto& source = options->source;
+    source.needs_release = source.playbook.empty();
     return *dry_run ? upgrade::show_plan(globals, source) : run_operation(globals, *options);
   };
 }

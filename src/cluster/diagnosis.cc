@@ -105,6 +105,13 @@ Diagnosis diagnose_disabled_jetstream(const Sample& sample, const Snapshot& now)
           "Check its log, free up disk space, and run `natsctl restart --only " + node + "`."};
 }
 
+// A reload that disables JetStream for an account stops its streams. Enabling it again restores them
+// without their Raft groups. Source: /healthz of 2.15.1 after both reloads.
+bool has_reload_stopped_streams(const Sample& sample) {
+  return sample.varz->config_load_time - sample.varz->start > std::chrono::seconds(1) &&
+         (reports(sample, "stream not found") || reports(sample, "stream node missing"));
+}
+
 Diagnosis diagnose_responding(const Sample& sample,
                               const Snapshot& now,
                               const Inspection& inspection) {
@@ -134,6 +141,13 @@ Diagnosis diagnose_responding(const Sample& sample,
 
   const auto& health = *sample.healthz;
   if (health.ok()) return {node};
+  if (has_reload_stopped_streams(sample))
+    return {
+        node,
+        Health::unhealthy,
+        node + " is not running one of its streams: " + health.error,
+        "If this persists, make sure that the config enables JetStream for the account, and run "
+        "`natsctl restart`."};
   if (is_catching_up(health))
     return {node, Health::catching_up, node + " is catching up: " + health.error, "Wait for it."};
   return {node, Health::unhealthy, node + " fails /healthz: " + health.error, "Check its log."};

@@ -136,6 +136,46 @@ void remove_secret_variables(ConfigValue& value, const std::set<std::string>& se
   }
 }
 
+// Gives removed secrets the format that nats-server validates, and adds their keys to `keys`.
+void format_removed_secrets(ConfigValue& value,
+                            const std::string& key,
+                            std::set<std::string>& keys) {
+  for (auto& item : value.items())
+    format_removed_secrets(item, key, keys);
+  for (auto& field : value.fields())
+    format_removed_secrets(field.value, field.used_as_variable ? "" : field.key, keys);
+  if (key.empty() || value != ConfigValue::text(kRemovedSecret)) return;
+  keys.insert(key);
+  const auto pair = nats::make_nkey(nats::NkeyKind::user);
+  if (key == "nkey" || key == "seed") value = ConfigValue::text(pair.seed);
+  if (key == "key") value = ConfigValue::text(pair.public_key);  // of a trusted proxy
+}
+
+// See ConfigEditor::fill_in(). `other` is null if it has no value at `path`.
+void fill_in_values(ConfigValue& value,
+                    const ConfigValue* other,
+                    const ConfigValue& marker,
+                    const std::string& path,
+                    std::set<std::string>& missing) {
+  if (value == marker) {
+    if (other == nullptr) missing.insert(path);
+    if (other != nullptr) value = *other;
+    return;
+  }
+  for (std::size_t i = 0; i < value.items().size(); ++i) {
+    const bool has_item = other != nullptr && i < other->items().size();
+    fill_in_values(
+        value.items()[i], has_item ? &other->items()[i] : nullptr, marker, path, missing);
+  }
+  for (auto& field : value.fields()) {
+    fill_in_values(field.value,
+                   other == nullptr ? nullptr : other->find(field.key),
+                   marker,
+                   path.empty() ? field.key : path + "." + field.key,
+                   missing);
+  }
+}
+
 }  // namespace
 
 void ConfigEditor::set_name(const std::string& name) {
@@ -181,6 +221,19 @@ void ConfigEditor::remove_secrets() {
   std::set<std::string> secrets;
   remove_secret_values(tree_, false, secrets);
   remove_secret_variables(tree_, secrets);
+}
+
+std::set<std::string> ConfigEditor::use_placeholders() {
+  remove_secrets();
+  auto keys = replace_host_references(tree_);
+  format_removed_secrets(tree_, "", keys);
+  return keys;
+}
+
+std::set<std::string> ConfigEditor::fill_in(const std::string& marker, const ServerConfig& other) {
+  std::set<std::string> missing;
+  fill_in_values(tree_, &other.tree(), ConfigValue::text(marker), "", missing);
+  return missing;
 }
 
 void ConfigEditor::listen_on(Listener listener, const nats::HostPort& address) {

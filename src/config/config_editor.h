@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,14 @@ class ConfigEditor {
   // Redacts passwords, tokens, seeds and keys, including those in URLs and variables. The result is
   // a valid config with the same structure. Public keys, JWTs and file names are preserved.
   void remove_secrets();
+
+  // Replaces secrets, and references to the host (see replace_host_references()), with placeholders
+  // that `nats-server -t` accepts. Returns the keys whose values are replaced.
+  std::set<std::string> use_placeholders();
+
+  // Replaces each value that equals `marker` with the value of the same key in `other`. Returns the
+  // keys that `other` does not have.
+  std::set<std::string> fill_in(const std::string& marker, const ServerConfig& other);
 
   // ---- Connections
 

@@ -376,7 +376,67 @@ class KeyFilter {
   Confinement result_;
 };
 
+// nats-server expands ~ and variables in some paths.
+bool may_leave_directory(const std::string& text) {
+  return text.starts_with('/') || text.starts_with('~') || base::lower(text).starts_with("file:") ||
+         text.find("..") != std::string::npos || text.find('$') != std::string::npos;
+}
+
+// See replace_host_references().
+class Placeholders {
+ public:
+  std::set<std::string> run(ConfigValue& tree) {
+    visit(tree, Block::server, "");
+    return std::move(keys_);
+  }
+
+ private:
+  // `path` is the block's key path, with a trailing dot.
+  void visit(ConfigValue& value, Block block, const std::string& path) {
+    for (auto& item : value.items())
+      visit(item, block, path);
+    for (auto& field : std::exchange(value.fields(), {})) {
+      const auto* key = find_known_key(block, field.key);
+      const auto held = key ? key->holds : block_of_named_values(block);
+      // A newer server may read a file that a key unknown to natsctl names.
+      const auto reach = key ? key->reach : held ? Reach::nothing : Reach::outside;
+      if (reach == Reach::nothing) {
+        visit(field.value, *held, path + field.key + ".");
+      } else if (reach == Reach::jwt && !has_only_jwts(field.value)) {
+        keys_.insert(path + field.key);
+        continue;
+      } else if (replace(field.value, reach) && (key || !field.used_as_variable)) {
+        keys_.insert(path + field.key);
+      }
+      value.fields().push_back(std::move(field));
+    }
+  }
+
+  // Different values get different placeholders, because nats-server rejects some duplicates.
+  bool replace(ConfigValue& value, Reach reach) {
+    bool is_replaced = false;
+    for (auto& item : value.items())
+      is_replaced |= replace(item, reach);
+    for (auto& field : value.fields())
+      is_replaced |= replace(field.value, reach);
+    if (!value.is(ConfigValue::Kind::text) || value.as_text().empty() ||
+        (reach != Reach::tls_file && !may_leave_directory(value.as_text())))
+      return is_replaced;
+    const auto number = numbers_.try_emplace(value.as_text(), numbers_.size()).first->second;
+    value = ConfigValue::text(reach == Reach::tls_file ? kPlaceholderPem
+                                                       : "placeholder-" + std::to_string(number));
+    return true;
+  }
+
+  std::map<std::string, std::size_t> numbers_;  // by original value
+  std::set<std::string> keys_;
+};
+
 }  // namespace
+
+std::set<std::string> replace_host_references(ConfigValue& tree) {
+  return Placeholders().run(tree);
+}
 
 void replace_aliases(ConfigValue& tree) {
   rename_keys(tree, Block::server);

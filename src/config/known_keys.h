@@ -42,4 +42,13 @@ Confinement confine(nats::ConfigValue& tree,
                     const std::filesystem::path& directory,
                     TlsFiles tls_files);
 
+// The file in which replace_host_references() expects a certificate and its private key.
+inline constexpr const char* kPlaceholderPem = "placeholder.pem";
+
+// Prepares a config for `nats-server -t` on another host. Unlike confine(), keeps unknown keys and
+// everything else that the server could reject, and replaces only the values that may lead out of
+// the server's working directory. The replacements are relative paths that begin with
+// "placeholder". Returns the keys whose values were replaced.
+std::set<std::string> replace_host_references(nats::ConfigValue& tree);
+
 }  // namespace config

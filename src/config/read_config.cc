@@ -276,6 +276,39 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
   return config;
 }
 
+base::Result<ServerConfig> read_offline_config(const plan::Node& node,
+                                               const std::string& path,
+                                               const ServerConfig& recorded) {
+  constexpr const char* kVariable = "natsctl-variable";
+  const auto files = TRY(read_supplied_files(node, path));
+  const auto read = [&](const plan::fs::path& file) -> base::Result<std::string> {
+    const auto supplied = files.find((node.config.parent_path() / file).lexically_normal());
+    if (supplied != files.end()) return supplied->second.text;
+    return base::Error(base::ErrorCode::not_found,
+                       file.string() +
+                           " is missing; with a snapshot, pass a directory that has "
+                           "the config and all its includes");
+  };
+  const auto variable = [&](const std::string&) { return std::optional<std::string>(kVariable); };
+  auto tree = nats::parse_config(TRY(read(node.config)), node.config, variable, read);
+  if (!tree) return base::Error(tree.error().code, explain_config_error(tree.error().what));
+
+  ServerConfig config(*std::move(tree), node.args);
+  ConfigEditor editor(config);
+  editor.replace_operators([&](const std::string& value) {
+    if (value.starts_with(kJwtStart)) return value;
+    const auto text = read(value);
+    return text ? extract_jwt(*text) : recorded.operator_jwt();
+  });
+  editor.remove_secrets();
+  const auto unknown = editor.fill_in(kVariable, recorded);
+  if (unknown.empty()) return config;
+  return base::Error(base::ErrorCode::not_found,
+                     *unknown.begin() +
+                         " is set from an environment variable, whose value is not "
+                         "in the snapshot; rehearse with access to the cluster");
+}
+
 std::string explain_config_error(std::string_view error) {
   auto text = base::redacted_output(error);
   if (text.find("could not be parsed") != std::string::npos)

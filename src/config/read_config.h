@@ -21,6 +21,13 @@ namespace config {
 base::Result<ServerConfig> read_server_config(const plan::Node& node,
                                               const playbook::FileSource& source = {});
 
+// Reads the node's config from the file or directory of a --config option, without access to the
+// node's host. `path` must therefore have every included file. Environment variables and the
+// operator JWT get their values from `recorded`, the node's previous config. Secrets are removed.
+base::Result<ServerConfig> read_offline_config(const plan::Node& node,
+                                               const std::string& path,
+                                               const ServerConfig& recorded);
+
 // Returns an ID for a config change, computed as a hash of all files that the user supplied. The ID
 // is stored in FileSource::change.
 base::Result<std::string> identify_change(const plan::Plan& plan,

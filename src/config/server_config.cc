@@ -346,7 +346,9 @@ JetStreamOptions ServerConfig::jetstream() const {
           .key = text_at(block, "key"),
           .previous_key = text_at(block, "prev_key"),
           .store_dir = store.lexically_normal().string(),
-          .limits = {size_at(block, "max_file_store"), size_at(block, "max_memory_store")}};
+          .limits = {size_at(block, "max_file_store"), size_at(block, "max_memory_store")},
+          .strict = has_key(block, "strict") ? std::optional(value_at(block, "strict").as_boolean())
+                                             : std::nullopt};
 }
 
 std::optional<std::map<std::string, StorageLimits>> ServerConfig::jetstream_accounts() const {

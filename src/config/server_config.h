@@ -76,6 +76,7 @@ struct JetStreamOptions {
   std::string previous_key = {};
   std::string store_dir = {};
   StorageLimits limits = {};
+  std::optional<bool> strict = {};  // whether API requests with unknown fields are rejected
 };
 
 struct AuthSettings {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/admission.h"
 
+#include "base/base64.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -125,6 +126,19 @@ Json review_scale_down(const Json& request, const Workload& workload, const Admi
                   request["namespace"].text()));
 }
 
+// Kubernetes adds `rollingUpdate` as a default, but does not remove it when a server-side apply sets
+// OnDelete, and then rejects the result. Validating webhooks never see such an invalid object.
+// Source: kubernetes issue 100151.
+void drop_rolling_update(const Json& request, Json& response) {
+  const auto set = platform::read_stateful_set(request["object"], {});
+  if (!platform::is_managed_by_controller(set) || set.strategy != platform::kOnDelete ||
+      set.object["spec"]["updateStrategy"]["rollingUpdate"].is_null())
+    return;
+  response.set("patchType", "JSONPatch");
+  response.set("patch",
+               base::to_base64(R"([{"op":"remove","path":"/spec/updateStrategy/rollingUpdate"}])"));
+}
+
 }  // namespace
 
 Json answer_review(const Json& review, const Admission& admission) {
@@ -147,6 +161,7 @@ Json answer_review(const Json& review, const Admission& admission) {
                            : review_scale_down(request, workload, admission);
   }
 
+  drop_rolling_update(request, response);
   response.set("uid", request["uid"]);
   return Json::object(
       {{"apiVersion", "admission.k8s.io/v1"}, {"kind", "AdmissionReview"}, {"response", response}});

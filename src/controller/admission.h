@@ -9,7 +9,8 @@
 #include <vector>
 
 // The admission webhook. It delays the eviction of a NATS Pod until the Pod is safe to evict,
-// rejects a scale-down that would lose streams, and keeps one controller replica available.
+// rejects a scale-down that would lose streams, and keeps one controller replica available. As a
+// mutating webhook, it lets server-side apply switch an existing StatefulSet to OnDelete.
 // Requests are unauthenticated, so they are only trusted to identify a Pod or StatefulSet; all
 // other state is read from the API server.
 //

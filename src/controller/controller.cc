@@ -196,7 +196,7 @@ void reconcile_until_stopped(Reconciler reconciler,
 
   auto due = base::current_clock().now();
   static_cast<void>(base::wait_until({.interval = kBusyInterval}, [&] {
-    if (!evictions.take_new_eviction_flag() && !reconciler.has_run() &&
+    if (!evictions.take_new_eviction_flag() && !reconciler.is_busy() &&
         base::current_clock().now() < due)
       return false;
     if (const auto done = step(); !done && done.error().code != base::ErrorCode::canceled)
@@ -290,11 +290,11 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
                          fmt::format("StatefulSet {} is missing the label {}=true",
                                      workload.set.name,
                                      platform::kControllerLabel));
-    const bool is_seen =
-        workload.set.is_observed && is_still_in_state(workload.status.state, workload);
+    const bool is_seen = workload.is_status_fresh();
     wait.progress =
         is_seen ? workload.status.text() : "waiting for the controller to observe the Pod template";
-    return is_seen && base::contains(std::vector{current, refused, failed}, workload.status.state);
+    return is_seen &&
+           base::contains(std::vector{current, refused, failed, unhealthy}, workload.status.state);
   });
 
   const auto text = workload.status.text();

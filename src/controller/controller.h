@@ -30,8 +30,8 @@ struct WaitOptions {
   std::string deadline = "1h";
 };
 
-// Implements `natsctl wait`: blocks until the rollout of the current Pod template has succeeded,
-// been refused or failed. Returns the exit code.
+// Implements `natsctl wait`: blocks until the servers run the current Pod template and are healthy,
+// or until the controller reports a refusal, a failure or unhealthy servers. Returns the exit code.
 int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& options);
 
 }  // namespace controller

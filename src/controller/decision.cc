@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 #include "upgrade/acceptance.h"
 
 #include <algorithm>
@@ -49,12 +50,24 @@ std::string find_unknown_id(const std::vector<std::string>& entries) {
 // Returns whether a failure in the run record could be the fault of the current template.
 bool needs_operator(const Workload& workload) {
   return workload.record && workload.record->playbook != playbook::kEviction &&
+         workload.record->playbook != playbook::kReload &&
          workload.status.run_revision == workload.set.revision;
+}
+
+// A reload cannot take over another kind of run.
+bool needs_reload(const Workload& workload) {
+  if (!workload.is_reloadable) return false;
+  if (workload.record) return workload.record->playbook == playbook::kReload;
+  return workload.has_new_files || !workload.outdated_pods().empty();
 }
 
 Decision decide_rollout(const Workload& workload, Job job) {
   if (workload.record && !needs_operator(workload))
     job.accept.push_back("unfinished-run:" + workload.record->run);
+  job.is_reload = needs_reload(workload);
+  if (job.is_reload)
+    return {
+        rolling_out, "The servers will load the latest config and certificates.", std::move(job)};
   const auto outdated = workload.outdated_pods();
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
   return {rolling_out,
@@ -107,8 +120,7 @@ bool has_rollout_stopped(const Workload& workload) {
 }
 
 bool is_still_in_state(platform::ControllerState state, const Workload& workload) {
-  return workload.status.state == state &&
-         workload.status.desired == platform::desired_state_of(workload.set);
+  return workload.status.state == state && workload.status.desired == workload.desired();
 }
 
 Decision decide(const Workload& workload, const EvictionRequest& eviction) {
@@ -123,12 +135,13 @@ Decision decide(const Workload& workload, const EvictionRequest& eviction) {
                     platform::kAcceptAnnotation)};
 
   Decision unchanged{workload.status.state, workload.status.reason};
-  if (auto unready = find_unready_pod(workload))
+  // A Pod may be unready because of a config that has since been reverted, so try the reload anyway.
+  if (auto unready = find_unready_pod(workload); unready && !needs_reload(workload))
     return has_rollout_stopped(workload) ? unchanged : *std::move(unready);
   if (must_evict_first(workload, eviction))
     return decide_eviction(workload, eviction.pod, std::move(job));
   if (is_still_in_state(failed, workload)) return unchanged;
-  if (workload.record || !workload.outdated_pods().empty())
+  if (workload.record || !workload.outdated_pods().empty() || needs_reload(workload))
     return decide_rollout(workload, std::move(job));
   return {current, fmt::format("All Pods are up to date ({}).", workload.set.image)};
 }

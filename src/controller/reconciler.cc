@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/reconciler.h"
 
+#include "actions/common/reload_observer.h"
 #include "base/contains.h"
 #include "base/printable.h"
 #include "base/text.h"
@@ -40,12 +41,18 @@ void log_line(const std::string& stateful_set, const std::string& text) {
 }
 
 platform::ControllerStatus status_with(const Workload& workload, State state, std::string reason) {
-  return {state,
-          std::move(reason),
-          platform::desired_state_of(workload.set),
-          workload.status.run_revision,
-          workload.status.prepared,
-          workload.status.members};
+  auto status = workload.status;
+  status.state = state;
+  status.reason = std::move(reason);
+  status.desired = workload.desired();
+  return status;
+}
+
+// The official chart's sidecar, which applies every config change without waiting for the checks.
+bool has_reloader(const Workload& workload) {
+  return std::ranges::any_of(workload.pods, [](const platform::Pod& pod) {
+    return !platform::container_in(pod.object["spec"], "reloader").is_null();
+  });
 }
 
 std::string how_to_accept(const std::vector<std::string>& risks) {
@@ -80,17 +87,22 @@ bool is_transient(const RunOutput& output, const Workload& workload) {
 }  // namespace
 
 base::Result<std::vector<Workload>> Reconciler::step(Role role) {
-  if (role == Role::standby) active_.reset();
+  if (role == Role::standby) {
+    active_.reset();
+    health_.clear();
+  }
   const bool has_ended = active_ && active_->child->read([&](const std::string& text) {
     log_line(active_->stateful_set, text);
   });
 
-  auto workloads = TRY(list_workloads(kubectl_));
+  std::vector<Workload> released;
+  auto workloads = TRY(list_workloads(kubectl_, &released));
   for (const auto& workload : workloads)
     share_evictions(workload);
   if (role == Role::standby) return workloads;
 
   for (auto& workload : workloads) {
+    TRY(examine_files(kubectl_, workload));
     review_evictions(workload);
     unblock_members(workload);
   }
@@ -104,13 +116,24 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
     if (!is_wanted || has_ended) active_.reset();
   }
 
-  release_unlabeled(workloads);
+  for (auto& workload : released)
+    release(workload);
+  std::erase_if(health_, [&](const auto& watch) {
+    return std::ranges::none_of(workloads, [&](const Workload& one) {
+      return one.set.name == watch.first && one.is_status_fresh();
+    });
+  });
   for (auto& workload : workloads) {
     if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
       reconcile(workload);
     track_members(workload);
   }
   return workloads;
+}
+
+bool Reconciler::is_busy() const {
+  return has_run() ||
+         std::ranges::any_of(health_, [](const auto& watch) { return watch.second.is_checking(); });
 }
 
 // Shares pending evictions between controller replicas through an annotation. A lost or overwritten
@@ -213,43 +236,69 @@ void Reconciler::track_members(Workload& workload) {
   set_status(workload, status);
 }
 
-// Patches the Pods for which a reload could replace the restart.
-void Reconciler::patch_reloadable_pods(Workload& workload, const Json& metadata) {
+// Gives the template's revision to the Pods whose servers have reloaded its config.
+void Reconciler::mark_as_reloaded(Workload& workload) {
+  const auto labels = Json::object({{"controller-revision-hash", workload.set.revision}});
+  const auto patch = Json::object({{"metadata", Json::object({{"labels", labels}})}});
   for (auto& pod : workload.pods) {
     if (!platform::differs_only_in_config(kubectl_, workload.set, pod)) continue;
-    const auto patched = kubectl_.patch("pod", pod.name, Json::object({{"metadata", metadata}}));
-    if (patched)
-      pod.revision = platform::read_pod(*patched, {}).revision;
+    if (const auto patched = kubectl_.patch("pod", pod.name, patch))
+      pod.revision = workload.set.revision;
     else
       log_line(workload.set.name, "cannot update " + pod.name + ": " + patched.error().what);
   }
+  workload.has_new_files = false;
 }
 
-// Resets the status of StatefulSets whose label was removed, which would otherwise go stale.
-void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
-  std::erase_if(attempts_, [&](const auto& seen) {
-    if (std::ranges::any_of(workloads, [&](const auto& one) { return one.set.name == seen.first; }))
-      return false;
-    const auto object = kubectl_.get("statefulset", seen.first);
-    if (!object) return true;
-    auto workload = read_workload(*object, {}, {}, {});
+// Removes the status of a StatefulSet whose label was removed. Keeps a warning instead for as long as
+// nothing updates the Pods, or a run has left its changes behind.
+void Reconciler::release(Workload& workload) {
+  attempts_.erase(workload.set.name);
+  if (workload.set.strategy == platform::kOnDelete || workload.record) {
     const auto reason = fmt::format(
-        "The label {} was removed. While the update strategy is OnDelete, Pods will not be "
-        "updated.",
-        platform::kControllerLabel);
-    set_status(workload, status_with(workload, State::waiting, reason));
-    if (workload.set.strategy == platform::kOnDelete)
-      announce(workload, "LabelRemoved", reason, true);
-    return true;
-  });
+        "The label {} was removed. {}",
+        platform::kControllerLabel,
+        workload.record ? "A run is unfinished; complete it with `natsctl restart --outdated`."
+                        : "While the update strategy is OnDelete, Pods will not be updated.");
+    if (workload.status.reason != reason) announce(workload, "LabelRemoved", reason, true);
+    return set_status(workload, status_with(workload, State::waiting, reason));
+  }
+
+  auto annotations = Json::object({{kEvictionsAnnotation, Json()}});
+  const auto status = platform::to_annotations({});
+  for (const auto& [key, value] : status.fields())
+    annotations.set(key, Json());
+  const auto patched =
+      kubectl_.patch("statefulset",
+                     workload.set.name,
+                     Json::object({{"metadata", Json::object({{"annotations", annotations}})}}));
+  log_line(workload.set.name,
+           patched ? "Kubernetes now manages the Pod updates"
+                   : "cannot remove the status: " + patched.error().what);
 }
 
-// A newer template supersedes a run. So does another eviction, if the run's own eviction is
-// complete, or is still pending and less urgent.
+void Reconciler::check_health(Workload& workload, const std::string& reason_if_healthy) {
+  const auto& verdict = health_[workload.set.name].update(
+      [&] { return settings_.start_run(command_line("status", workload)); });
+  const auto state = workload.status.state;
+  if (verdict) {
+    auto reason = verdict->state == State::current ? reason_if_healthy : verdict->reason;
+    if (has_reloader(workload))
+      reason += " Disable the reloader, which applies config changes before they are checked.";
+    set_status(workload, status_with(workload, verdict->state, reason));
+  } else if (!workload.is_status_fresh() ||
+             (state != State::current && state != State::unhealthy)) {
+    set_status(workload,
+               status_with(workload, State::waiting, "Checking the health of the servers."));
+  }
+}
+
+// A newer template supersedes a run, and newer files supersede a reload. So does another eviction, if
+// the run's own eviction is complete, or is still pending and less urgent.
 bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto& uid = active_->evicted_uid;
   if (workload.set.revision != active_->revision) return true;
-  if (uid.empty()) return false;
+  if (uid.empty()) return active_->job.is_reload && workload.files != active_->files;
   const auto* next = next_eviction(workload);
   const bool stays = std::ranges::any_of(
       workload.pods, [&](const auto& pod) { return pod.uid == uid && !pod.terminating; });
@@ -263,14 +312,16 @@ void Reconciler::reconcile(Workload& workload) {
   const auto eviction = evicted ? evictions_.pending(evicted->uid, base::wall_now()) : std::nullopt;
   const bool is_urgent = eviction && base::wall_now() - eviction->first >= evictions_.limit() / 2;
   auto [state, reason, job] = decide(workload, {eviction ? evicted->name : "", is_urgent});
+  if (state != State::current) health_.erase(workload.set.name);
   if (!job) {
     attempts_[workload.set.name] = {};
-    return set_status(workload, status_with(workload, state, reason));
+    return state == State::current ? check_health(workload, reason)
+                                   : set_status(workload, status_with(workload, state, reason));
   }
 
-  auto input = platform::desired_state_of(workload.set) + " " + job->evicted;
+  auto input = workload.desired() + " " + job->evicted;
   for (const auto& pod : workload.pods)
-    input += " " + pod.uid;
+    input += " " + pod.uid + (pod.ready ? "" : " unready");
   auto& attempts = attempts_[workload.set.name];
   // Delay the cleanup after an eviction: a new leader may have missed the drain's next request,
   // which would reuse the setup.
@@ -301,16 +352,20 @@ void Reconciler::reconcile(Workload& workload) {
              true);
   }
 
-  // Changing an annotation makes the kubelet update a Pod's mounted config immediately, instead of
-  // within a minute or two.
-  patch_reloadable_pods(
-      workload,
-      Json::object(
-          {{"annotations", Json::object({{"natsctl/pending-revision", workload.set.revision}})}}));
+  if (job->is_reload && attempts.needs_restart) job->accept.push_back(actions::kRestartRequired.id);
   if (const auto started =
           start(workload, *job, !evicted || job->evicted.empty() ? "" : evicted->uid);
       !started)
     log_line(workload.set.name, started.error().what);
+}
+
+std::vector<std::string> Reconciler::command_line(const std::string& command,
+                                                  const Workload& workload) const {
+  const auto& name = workload.set.name;
+  std::vector<std::string> arguments = {
+      command, "--statefulset", name, "--state-dir", settings_.state_dir / "controller" / name};
+  arguments.insert(arguments.end(), settings_.arguments.begin(), settings_.arguments.end());
+  return arguments;
 }
 
 base::Result<void> Reconciler::start(const Workload& workload,
@@ -318,24 +373,23 @@ base::Result<void> Reconciler::start(const Workload& workload,
                                      const std::string& evicted_uid) {
   const auto& name = workload.set.name;
   // The StatefulSet has all that the next run needs, so only the last journal is kept.
-  const auto directory = settings_.state_dir / "controller" / name;
   std::error_code failure;
-  plan::fs::remove_all(directory, failure);
+  plan::fs::remove_all(settings_.state_dir / "controller" / name, failure);
 
-  std::vector<std::string> arguments = {
-      "restart", "--yes", "--statefulset", name, "--state-dir", directory, "--outdated"};
-  if (!job.evicted.empty()) {
-    arguments.back() = "--by-eviction";
-    arguments.insert(arguments.end(), {"--only", job.evicted});
-  }
+  auto arguments = command_line(job.is_reload ? "reload" : "restart", workload);
+  arguments.emplace_back("--yes");
+  if (!job.evicted.empty())
+    arguments.insert(arguments.end(), {"--by-eviction", "--only", job.evicted});
+  else if (!job.is_reload)
+    arguments.emplace_back("--outdated");
   if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
-  arguments.insert(arguments.end(), settings_.arguments.begin(), settings_.arguments.end());
 
   log_line(name, "natsctl " + base::join(arguments, " "));
   auto child = TRY(settings_.start_run(std::move(arguments)));
   active_ = Active{name,
                    workload.set.revision,
-                   platform::desired_state_of(workload.set),
+                   workload.desired(),
+                   workload.files,
                    job,
                    evicted_uid,
                    std::move(child)};
@@ -353,15 +407,18 @@ void Reconciler::follow(Workload& workload) {
   if (!output.run.empty()) status.run_revision = active_->revision;
   const bool is_updating =
       base::contains(workload.outdated_pods(), output.member) ||
-      (status.state == State::rolling_out &&
+      ((status.state == State::rolling_out || active_->job.is_reload) &&
        std::ranges::count(workload.pods, output.member, &platform::Pod::name) > 0);
   if (const auto cause = describe_blocked_pod(workload);
       !cause.empty() && !has_rollout_stopped(workload)) {
     status.reason = cause;
   } else if (!is_eviction && is_updating) {
     status.state = State::rolling_out;
-    status.reason = fmt::format(
-        "{} is being updated to the latest Pod template ({}).", output.member, workload.set.image);
+    status.reason = active_->job.is_reload
+                        ? output.member + " is loading the latest config and certificates."
+                        : fmt::format("{} is being updated to the latest Pod template ({}).",
+                                      output.member,
+                                      workload.set.image);
     status.desired = active_->desired;
   } else if (output.awaits_next_eviction) {
     status.reason = active_->job.evicted +
@@ -391,13 +448,17 @@ void Reconciler::finish(Workload& workload) {
   // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
   if (output.reason == run::Reason::no_progress) status.run_revision.clear();
   if (output.reason == run::Reason::succeeded) {
-    // A rollout skips an outdated Pod only if it has reloaded the config, so mark it as up to date.
-    if (active_->job.evicted.empty())
-      patch_reloadable_pods(
-          workload,
-          Json::object(
-              {{"labels", Json::object({{"controller-revision-hash", workload.set.revision}})}}));
+    if (active_->job.is_reload) {
+      status.loaded_files = active_->files;
+      mark_as_reloaded(workload);
+    }
     return set_status(workload, status);
+  }
+  if (active_->job.is_reload && base::contains(output.risks, actions::kRestartRequired.id) &&
+      !std::exchange(attempts.needs_restart, true)) {
+    attempts.count = 0;
+    attempts.due = {};
+    return;
   }
 
   status.desired = active_->desired;
@@ -406,29 +467,42 @@ void Reconciler::finish(Workload& workload) {
   if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
 
   const bool is_refusal = has_refused(output, workload);
-  const bool is_retried = is_transient(output, workload);
+  // A reload is also attempted while a Pod is starting, which says nothing about the config.
+  const bool is_retried = is_transient(output, workload) ||
+                          (is_refusal && active_->job.is_reload &&
+                           !std::ranges::all_of(workload.pods, &platform::Pod::is_serving));
   if (!active_->job.evicted.empty()) {
     if (!is_refusal && !is_retried) announce(workload, "EvictionFailed", status.reason, true);
     if (has_rollout_stopped(workload)) return;
   } else if (is_retried) {
     status.reason += " The controller will retry.";
+  } else if (is_refusal && active_->job.is_reload && has_reloader(workload) &&
+             !output.risks.empty()) {
+    // A retry would pass, because the checks compare the config with what the servers have loaded.
+    status.state = State::failed;
+    status.reason += " The reloader applies this change anyway. Revert it, or " +
+                     how_to_accept(output.risks) + ".";
   } else if (!is_refusal) {
     status.state = State::failed;
     auto risks = output.risks;
     risks.push_back("unfinished-run:" + output.run);
-    status.reason += " Revert the template or, to continue anyway, " + how_to_accept(risks) + ".";
+    status.reason += " Revert the change or, to continue anyway, " + how_to_accept(risks) + ".";
   } else if (is_repeated) {  // the first refusal may be due to a Pod that just started
     status.state = State::refused;
     status.reason += output.risks.empty()
-                         ? " Fix the problem, or revert the change to the Pod template."
+                         ? " Fix the problem, or revert the change."
                          : " Fix the problem, or " + how_to_accept(output.risks) + ".";
-    status.reason += " Until then, an evicted Pod would restart with the refused template.";
+    status.reason +=
+        " Until then, an evicted Pod would restart with the refused change, and renewed "
+        "certificates are not loaded.";
   }
   set_status(workload, status);
 }
 
 // If the patch fails, the next pass reads the previous status and decides again.
-void Reconciler::set_status(Workload& workload, const platform::ControllerStatus& status) {
+void Reconciler::set_status(Workload& workload, platform::ControllerStatus status) {
+  if (workload.set.is_observed && status.desired == workload.desired())
+    status.generation = workload.set.object["metadata"]["generation"].integer();
   const auto before = std::exchange(workload.status, status);
   if (before == status) return;
   const auto annotations = Json::object({{"annotations", platform::to_annotations(status)}});
@@ -442,7 +516,8 @@ void Reconciler::set_status(Workload& workload, const platform::ControllerStatus
     announce(workload,
              name_of(status.state),
              status.reason,
-             status.state == State::refused || status.state == State::failed);
+             status.state == State::refused || status.state == State::failed ||
+                 status.state == State::unhealthy);
   } else if (status.text() != before.text()) {
     log_line(workload.set.name, status.text());
   }

@@ -4,6 +4,7 @@
 #include "controller/child_run.h"
 #include "controller/decision.h"
 #include "controller/evictions.h"
+#include "controller/health_watch.h"
 #include "platform/kubernetes/blocked_member.h"
 
 #include <map>
@@ -37,6 +38,9 @@ class Reconciler {
 
   bool has_run() const { return active_.has_value(); }
 
+  // Returns whether a child process is running, whose output the next step() should read soon.
+  bool is_busy() const;
+
   // Returns, per StatefulSet, how many Pods were evicted or deleted without being drained while
   // this replica was the leader.
   const std::map<std::string, int>& unprepared() const { return unprepared_; }
@@ -45,19 +49,21 @@ class Reconciler {
   struct Active {
     std::string stateful_set;
     std::string revision;
-    std::string desired;  // identifies the template revision and the accepted risks
+    std::string desired;  // see Workload::desired()
+    std::string files;
     Job job;
     std::string evicted_uid;
     std::unique_ptr<ChildRun> child;
   };
 
-  // Tracks the retries of a run for as long as the Pod template, the accepted risks and the Pods
+  // Tracks the retries of a run for as long as Workload::desired() and the Pods
   // stay the same.
   struct Attempts {
     std::string input;
     int count = 0;
     base::Time due = {};
     std::vector<std::string> risks = {};  // risks that blocked earlier attempts
+    bool needs_restart = false;           // a server could not apply the change by a reload
   };
 
   void share_evictions(const Workload& workload);
@@ -65,8 +71,10 @@ class Reconciler {
   const platform::Pod* next_eviction(const Workload& workload) const;
   void unblock_members(Workload& workload);
   void track_members(Workload& workload);
-  void patch_reloadable_pods(Workload& workload, const base::Json& metadata);
-  void release_unlabeled(const std::vector<Workload>& workloads);
+  void mark_as_reloaded(Workload& workload);
+  void release(Workload& workload);
+  void check_health(Workload& workload, const std::string& reason_if_healthy);
+  std::vector<std::string> command_line(const std::string& command, const Workload& workload) const;
   void reconcile(Workload& workload);
   base::Result<void> start(const Workload& workload,
                            const Job& job,
@@ -74,7 +82,7 @@ class Reconciler {
   bool is_obsolete(const Workload& workload) const;
   void follow(Workload& workload);
   void finish(Workload& workload);
-  void set_status(Workload& workload, const platform::ControllerStatus& status);
+  void set_status(Workload& workload, platform::ControllerStatus status);
   void announce(const Workload& workload,
                 const std::string& event,
                 const std::string& text,
@@ -84,7 +92,8 @@ class Reconciler {
   Evictions& evictions_;
   const Settings settings_;
   std::optional<Active> active_;
-  std::map<std::string, Attempts> attempts_;                     // by StatefulSet name
+  std::map<std::string, Attempts> attempts_;   // by StatefulSet name
+  std::map<std::string, HealthWatch> health_;  // by StatefulSet name, only while it is idle
   std::map<std::string, platform::BlockedMemberWatch> blocked_;  // by Pod
   std::map<std::string, int> unprepared_;
   std::map<std::string, base::WallTime> timed_out_;  // by Pod: start of the last reported eviction

@@ -46,6 +46,12 @@ std::string RunOutput::add(const std::string& line) {
     return text;
   }
 
+  for (const auto& server : (*json)["servers"].items()) {
+    if (const auto health = cluster::parse_health(server["state"].text()))
+      servers.push_back(
+          {server["name"].text(), *health, server["cause"].text(), server["remedy"].text()});
+  }
+
   const auto event = run::event_from_json(*json);
   if (!event) return {};
   if (const auto* ending = event->ending()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "run/exit_code.h"
 
 #include <string>
@@ -20,6 +21,7 @@ struct RunOutput {
   std::string text =
       "natsctl exited without reporting a result; see the controller log for the cause.";
   std::vector<std::string> risks = {};  // risks that must be accepted for the run to continue
+  std::vector<cluster::Diagnosis> servers = {};  // the result of `natsctl status`
 
   // Parses the next output line. Returns the text to log, which may be empty.
   std::string add(const std::string& line);

@@ -192,18 +192,20 @@ class Discovery {
   }
 
   // Names the plan's cluster after that of the first clustered server. Nodes of other clusters get
-  // their own cluster name; a server without a cluster is standalone.
+  // their own cluster name. A server without a cluster is standalone, unless its gateway names one.
   void name_clusters() {
     const auto member = std::find_if(
         servers_.begin(), servers_.end(), [](const auto* server) { return is_clustered(*server); });
     const auto& first = member == servers_.end() ? servers_[model_] : *member;
-    const auto& name = first->varz.cluster.name;
+    const auto gateway_of = [](const auto* server) { return server->varz.gateway["name"].text(); };
+    const auto name = gateway_of(first).empty() ? first->varz.cluster.name : gateway_of(first);
     if (!is_generated_name(name)) result_.plan.cluster = name;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
       const auto& own = servers_[i]->varz.cluster;
       auto& node = result_.plan.nodes[i];
       const bool clustered = is_clustered(*servers_[i]);
-      if (!clustered && servers_.size() > 1) node.cluster = node.name;
+      const auto gateway = gateway_of(servers_[i]);
+      if (!clustered && servers_.size() > 1) node.cluster = gateway.empty() ? node.name : gateway;
       if (clustered && own.name != name && !is_generated_name(own.name)) node.cluster = own.name;
     }
   }

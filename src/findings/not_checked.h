@@ -10,4 +10,10 @@ namespace findings {
 // operation by hand. Finding::what should state what was skipped and why.
 extern const Kind kNotChecked;
 
+// The note for a part of the real cluster that a rehearsal does not exercise (invariant I22).
+extern const Kind kPartNotRehearsed;
+
+// Returns whether the finding says that something was not tested. A report must not show it as passed.
+bool is_skipped(const Finding& finding);
+
 }  // namespace findings

@@ -87,13 +87,23 @@ void add_missing_leader(ConditionResults& results) {
 
 // A permanently lost peer counts toward the quorum until it is removed. Removing a peer that is
 // only offline drops its replicas from all groups, and its R1 streams are recreated empty.
-std::string unexpected_peer_hint(const nats::RaftPeer& peer) {
+// A repair must name all missing peers at once.
+std::string unexpected_peers_hint(const std::vector<nats::RaftPeer>& peers) {
+  Names labels;
+  for (const auto& peer : peers)
+    labels.push_back(peer.has_name() ? peer.name : peer.peer);
+  const auto& first = peers.front();
+  const auto subject = peers.size() > 1   ? "one of " + base::join(labels, ", ")
+                       : first.has_name() ? first.name
+                                          : "the server with peer ID " + first.peer;
   return fmt::format(
-      "if {0} still exists, start it, because removing it would leave its R1 streams empty; if it "
-      "is gone permanently and all other servers are running, remove it with natsctl repair "
-      "--remove-peer {1}",
-      peer.has_name() ? peer.name : "the server with peer ID " + peer.peer,
-      peer.has_name() ? peer.name : peer.peer);
+      "if {} still exists, start it, because removing it would leave its R1 streams empty; if {} "
+      "gone permanently and all other servers are running, remove {} with natsctl repair "
+      "--remove-peer {}",
+      subject,
+      peers.size() > 1 ? "they are" : "it is",
+      peers.size() > 1 ? "them" : "it",
+      base::join(labels, ","));
 }
 
 // Returns hints for peers that are not members, and for members that are not peers.
@@ -101,14 +111,16 @@ std::string peer_mismatch_hints(const plan::Plan& plan,
                                 const Names& members,
                                 const nats::MetaCluster& meta) {
   std::vector<std::string> hints;
+  std::vector<nats::RaftPeer> unexpected;
   Names missing = members;
   std::erase(missing, meta.leader);
   for (const auto& peer : meta.replicas) {
     // A server of the plan has its own diagnosis.
     if (!base::contains(members, peer.name) && !plan.is_member(peer.name))
-      hints.push_back(unexpected_peer_hint(peer));
+      unexpected.push_back(peer);
     std::erase(missing, peer.name);
   }
+  if (!unexpected.empty()) hints.push_back(unexpected_peers_hint(unexpected));
   if (!missing.empty()) hints.push_back("restart " + join_names(missing));
   if (hints.empty() && meta.replicas.size() + 1 == members.size())
     hints.push_back("the leader counts its peers wrongly; check the log of " + meta.leader);

@@ -96,6 +96,20 @@ nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances
   return health;
 }
 
+bool can_ignore_unready_peers(const std::map<std::string, bool>& is_peer_ready,
+                              const cluster::Snapshot& now,
+                              const findings::Acceptances& accepted) {
+  std::size_t ready = 0;
+  for (const auto& [peer, is_ready] : is_peer_ready) {
+    const auto* sample = now.find(peer);
+    const bool is_explained = sample != nullptr && sample->healthz && !sample->healthz->ok() &&
+                              without_accepted(*sample->healthz, accepted).ok();
+    if (!is_ready && !is_explained) return false;
+    if (is_ready) ++ready;
+  }
+  return ready > 0 && ready < is_peer_ready.size();
+}
+
 bool is_about_stream_health(const findings::Finding& finding) {
   return finding.id == cluster::kStreamUnhealthy.id || finding.id == cluster::kStreamDamaged.id ||
          finding.id == kAccountUnhealthy.id;

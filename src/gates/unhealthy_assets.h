@@ -5,6 +5,7 @@
 #include "findings/acceptances.h"
 #include "nats/monitoring.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,5 +44,12 @@ void tolerate_unhealthy_streams(findings::Acceptances& accepted,
 
 // Returns whether all `assets` are streams or consumers that were only just created.
 bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& sample);
+
+// Returns whether a server may stop although some of its peers are not ready: accepted unhealthy
+// streams explain each of them, and another peer is ready. A Pod does not become ready while one of
+// its streams has no leader, which may take the restart of a second replica (I39).
+bool can_ignore_unready_peers(const std::map<std::string, bool>& is_peer_ready,
+                              const cluster::Snapshot& now,
+                              const findings::Acceptances& accepted);
 
 }  // namespace gates

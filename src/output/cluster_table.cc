@@ -6,7 +6,9 @@
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
+#include <limits>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -54,6 +56,21 @@ std::string color_state(std::optional<cluster::Health> health, const Terminal& t
   return terminal.paint(color, name_of(*health));
 }
 
+bool fits(const Table& table, Terminal terminal) {
+  const auto width = std::exchange(terminal.width, std::numeric_limits<int>::max());
+  return std::ranges::all_of(format_table(table, terminal), [&](const auto& line) {
+    return std::cmp_less_equal(columns(line), width);
+  });
+}
+
+void remove_column(Table& table, const std::string& head) {
+  const auto column = std::ranges::find(table.heads, head) - table.heads.begin();
+  if (column == std::ssize(table.heads)) return;
+  table.heads.erase(table.heads.begin() + column);
+  for (auto& row : table.rows)
+    row.erase(row.begin() + column);
+}
+
 }  // namespace
 
 std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
@@ -94,6 +111,17 @@ Table cluster_table(const std::vector<std::string>& nodes,
     if (!drains.empty()) row.insert(row.begin() + kDrainColumn, value_or(drains, node, "-"));
     if (!notes.empty()) row.insert(row.begin() + kNoteColumn, value_or(notes, node, ""));
     table.rows.push_back(std::move(row));
+  }
+
+  // On a narrow terminal, count the routes instead of naming them, and then omit details.
+  if (!fits(table, terminal)) {
+    for (auto& row : table.rows) {
+      if (const auto* sample = snapshot.find(row.front()); sample != nullptr && sample->varz)
+        row.back() = std::to_string(route_peer_names(*sample, snapshot).size());
+    }
+  }
+  for (const auto* head : {"MSGS OUT", "MSGS IN", "DRAIN"}) {
+    if (!fits(table, terminal)) remove_column(table, head);
   }
   return table;
 }

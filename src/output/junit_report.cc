@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/printable.h"
+#include "findings/not_checked.h"
 #include "output/reports.h"
 
 #include <algorithm>
@@ -53,14 +54,15 @@ std::string traffic_case(const RunResult& result, const std::string& suite) {
 std::string finding_case(const findings::Finding& finding,
                          const run::RunState& state,
                          const std::string& suite) {
-  const auto failure = blocks(finding, state.accepted)
-                           ? fmt::format("<failure message=\"{}\"/>", escaped(finding.what))
-                           : "";
+  const auto message = fmt::format(R"(message="{}")", escaped(finding.what));
+  std::string outcome;
+  if (is_skipped(finding)) outcome = "<skipped " + message + "/>";
+  if (blocks(finding, state.accepted)) outcome = "<failure " + message + "/>";
   return fmt::format(
       "    <testcase classname=\"{}\" name=\"{}\">{}<system-out>{}</system-out></testcase>\n",
       escaped(suite),
       escaped(entry_for(finding)),
-      failure,
+      outcome,
       escaped(to_line(finding)));
 }
 
@@ -108,9 +110,10 @@ std::string junit_report(const std::vector<run::Event>& events,
   const auto failures = std::count_if(result.steps.begin(), result.steps.end(), is_failed_step) +
                         (has_loss ? 1 : 0) + std::ssize(blocking(found, result.state.accepted));
   const auto skipped =
-      std::count_if(result.steps.begin(), result.steps.end(), [](const StepResult& step) {
-        return step.end == StepStatus::not_started;
-      });
+      std::count_if(result.steps.begin(),
+                    result.steps.end(),
+                    [](const StepResult& step) { return step.end == StepStatus::not_started; }) +
+      std::ranges::count_if(found, findings::is_skipped);
   const auto counts =
       fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
                   result.steps.size() + (has_traffic ? 1 : 0) + found.size(),

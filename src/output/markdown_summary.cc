@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/printable.h"
+#include "findings/not_checked.h"
 #include "output/reports.h"
 
 #include <fmt/format.h>
@@ -18,7 +19,9 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   for (const auto& finding : more) {
     text += fmt::format("| {} | {} {} |\n",
                         base::markdown_text(entry_for(finding)),
-                        blocks(finding, result.state.accepted) ? "❌" : "✅",
+                        blocks(finding, result.state.accepted) ? "❌"
+                        : is_skipped(finding)                  ? "skipped:"
+                                                               : "✅",
                         base::markdown_text(finding.what));
   }
   if (events.empty()) return text;

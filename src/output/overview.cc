@@ -8,6 +8,7 @@
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
 #include "nats/version.h"
+#include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
 #include "playbook/replacement.h"
@@ -206,6 +207,19 @@ std::string name_clusters(const plan::Plan& plan) {
   return base::first_few(names, kMaxListed);
 }
 
+std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snapshot& now) {
+  Texts places;
+  for (const auto& node : plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (sample == nullptr || !sample->varz || sample->varz->server_name != sample->varz->server_id)
+      continue;
+    const bool is_behind_ssh = platform::traits_of(node.executor).is_behind_ssh;
+    const auto host = is_behind_ssh ? node.executor.host_name() : node.client.host;
+    places.push_back(fmt::format("{} is {}:{}", node.name, host, node.client.port));
+  }
+  return base::first_few(places, kMaxOrderedNodes);
+}
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
@@ -232,13 +246,15 @@ std::string overview_of_run(const plan::Plan& plan,
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
          row("path", path_text(from, details), terminal) +
+         row("servers", describe_unnamed_servers(plan, now), terminal) +
          row("order", describe_node_order(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("clients", describe_drains(preview.chosen), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
-         rows("hosts", details.host_changes, kMaxHostChanges, terminal);
+         rows("hosts", details.host_changes, kMaxHostChanges, terminal) +
+         row("caution", details.caution, terminal);
 }
 
 std::string overview_of_cure(const plan::Plan& plan,

@@ -30,6 +30,7 @@ struct RunDetails {
   std::vector<std::string> offline;      // those with a short outage instead
   std::vector<std::string> host_changes;
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
+  std::string caution = {};  // something that the operator should check, because natsctl cannot
 };
 
 std::string overview_of_run(const plan::Plan& plan,
@@ -92,6 +93,10 @@ std::string overview_of_rollback(const run::RunState& state,
 
 // Returns the plan's cluster names, such as "hub, leaf", or an empty string if they are unnamed.
 std::string name_clusters(const plan::Plan& plan);
+
+// Says where the servers without a server_name are, since only the plan knows their names: "A is
+// h1:4222, B is h2:4222". Returns an empty string if all servers have a name.
+std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snapshot& now);
 
 // Describes the changes that an unfinished run still has to undo, listing every stream. Returns an
 // empty string if there are none.

@@ -327,12 +327,13 @@ const MapSchema<Node>& node_map() {
       key<Node>("client",
                 &Node::client,
                 address_value(),
-                "Address for clients",
+                "Address for clients. Required, here or in `defaults`",
                 Need::here_or_in_defaults),
       key<Node>("route",
                 &Node::route,
                 address_value(),
-                "Address on which the server accepts route connections"),
+                "Address on which the server accepts route connections. Required, here or in "
+                "`defaults`, unless the server is standalone"),
       key<Node>("monitor",
                 &Node::monitor,
                 address_value(),
@@ -391,6 +392,8 @@ const MapSchema<TempNode>& temp_node_map() {
         continue;
       row.need = Need::optional;
       if (row.name == "name") row.description = "Name of the server; default temp";
+      if (row.name == "route")
+        row.description = "Route address. Required if `client` or `executor` is set";
       if (row.name == "client")
         row.description =
             "Client address. If `client`, `route` and `executor` are all omitted, the temporary "

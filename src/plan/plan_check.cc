@@ -84,7 +84,7 @@ void check_names(const Plan& plan, const FieldLocations& locations, Problems& pr
 }
 
 void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems& problems) {
-  if (!plan.temp_node) return;
+  if (!plan.temp_node || plan.nodes.empty()) return;
   const auto& temp = *plan.temp_node;
   std::vector<std::string> members;
   for (const auto& node : plan.nodes)
@@ -138,9 +138,13 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
   }
 }
 
-// Checks that image_id and image_archive are only set together with image.
+// Checks the keys of the release that depend on another key.
 void check_release(const Plan& plan, const FieldLocations& locations, Problems& problems) {
   const auto& release = plan.release;
+  for (const std::string key : {"release.binary", "release.sha256", "release.image"}) {
+    if (locations.contains(key) && !locations.contains("release.version"))
+      problems.push_back(locations.problem(key, "requires release.version", "add the version"));
+  }
   if (!release.image.empty() || (release.image_id.empty() && release.image_archive.empty())) return;
   problems.push_back(locations.problem(
       "release", "image_id and image_archive require image", "add image: NAME:TAG"));
@@ -263,6 +267,13 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
   Problems problems;
   if (plan.nodes.empty() && locations.contains("nodes")) {
     problems.push_back(locations.problem("nodes", "at least one node is required"));
+  }
+  for (const std::string key : {"nodes", "defaults"}) {
+    if (locations.contains(key) && locations.contains("discover"))
+      problems.push_back(
+          locations.problem(key,
+                            "cannot be combined with `discover`",
+                            "to edit the nodes, write a complete plan with natsctl discover"));
   }
   const bool has_upgrades =
       std::any_of(plan.nodes.begin(), plan.nodes.end(), [&](const Node& node) {

@@ -73,6 +73,7 @@ void check_after_reading(const Plan& plan,
 struct ReadPlan {
   std::optional<Plan> plan;  // set even if there are problems, with all readable fields
   FieldLocations locations;
+  std::optional<Discovery> discovery = {};
 };
 
 // Difference between nats-server's default monitoring and client ports (8222, 4222).
@@ -107,14 +108,30 @@ void complete_monitoring(Node& temp, const Node& model) {
   temp.monitor.host = needs_loopback ? model.monitor.host : temp.client.host;
 }
 
+// Gives the temporary node the place that discovery chose, where the ports are free or the node is
+// already running. Returns false if the plan asks for a different one.
+bool adopt_discovered_place(Plan& plan, const std::optional<TempNode>& discovered) {
+  auto& temp = *plan.temp_node;
+  if (!discovered || plan.excludes(discovered->copy_from) || temp.node.monitor ||
+      (!temp.copy_from.empty() && temp.copy_from != discovered->copy_from) ||
+      (!temp.node.name.empty() && temp.node.name != discovered->node.name))
+    return false;
+  temp.node = discovered->node;
+  temp.copy_from = discovered->copy_from;
+  return true;
+}
+
 // Fills in fields of the temporary node that are derived from the members.
-void complete_temp_node(Plan& plan, const FieldLocations& locations) {
+void complete_temp_node(Plan& plan,
+                        const FieldLocations& locations,
+                        const std::optional<TempNode>& discovered) {
   const bool has_place = std::ranges::any_of(
       std::array{"client", "route", "executor"},
       [&](auto* key) { return locations.contains(std::string("temp_node.") + key); });
-  if (!has_place && place_temp_node(plan)) return;
+  if (!has_place && (adopt_discovered_place(plan, discovered) || place_temp_node(plan))) return;
   auto& temp = *plan.temp_node;
-  if (!has_place && temp.use == TempNode::Use::never) return plan.temp_node.reset();
+  if (!has_place && (temp.use == TempNode::Use::never || !locations.contains("temp_node")))
+    return plan.temp_node.reset();
   const auto& members = plan.nodes;
   if (temp.node.executor.is_pod()) complete_pod(temp, members);
   const auto model = std::find_if(
@@ -139,18 +156,23 @@ void separate_excluded_nodes(Plan& plan) {
 ReadPlan parse_plan_text(const fs::path& file,
                          const std::string& text,
                          base::Problems& problems,
-                         const Environment& environment) {
+                         const Environment& environment,
+                         const Plan& discovered = {}) {
   ReadPlan result{std::nullopt, FieldLocations(file.string())};
   const auto yaml = base::Yaml::read(file.string(), text, problems);
   if (!yaml || is_other_document(yaml)) return result;
-  Plan plan;
+  auto plan = discovered;
+  if (plan.temp_node) plan.temp_node.emplace();
   plan.file = fs::absolute(file).lexically_normal();
   Source source{plan.file.parent_path(), FieldLocations(file.string()), {{}, environment}, {}, ""};
   read_map(plan_map(), plan, yaml, source);
-  if (plan.temp_node) complete_temp_node(plan, source.locations);
+  if (!source.discovery && !source.locations.contains("nodes"))
+    yaml.add_problem("missing key 'discover' or 'nodes'",
+                     "for example discover: { ssh: [h1, h2, h3] }");
+  if (plan.temp_node) complete_temp_node(plan, source.locations, discovered.temp_node);
   check_after_reading(plan, source.locations, problems);
   separate_excluded_nodes(plan);
-  return {std::move(plan), std::move(source.locations)};
+  return {std::move(plan), std::move(source.locations), std::move(source.discovery)};
 }
 
 }  // namespace
@@ -159,7 +181,22 @@ std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,
                                const Environment& environment) {
-  auto result = parse_plan_text(file, text, problems, environment);
+  return complete_plan(file, text, {}, problems, environment);
+}
+
+std::optional<Discovery> parse_discovery(const fs::path& file,
+                                         const std::string& text,
+                                         const Environment& environment) {
+  base::Problems problems;
+  return parse_plan_text(file, text, problems, environment).discovery;
+}
+
+std::optional<Plan> complete_plan(const fs::path& file,
+                                  const std::string& text,
+                                  const Plan& discovered,
+                                  base::Problems& problems,
+                                  const Environment& environment) {
+  auto result = parse_plan_text(file, text, problems, environment, discovered);
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
   return std::move(result.plan);
@@ -200,6 +237,10 @@ base::Json plan_schema() {
   const auto map = map_schema(plan_map());
   for (const auto& [key, value] : map.fields())
     schema.set(key, value);
+  auto alternatives = base::Json::array();
+  for (const std::string key : {"discover", "nodes"})
+    alternatives.push(base::Json::object({{"required", base::Json(std::vector{key})}}));
+  schema.set("oneOf", std::move(alternatives));
   return schema;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/problem.h"
+#include "plan/discovery.h"
 #include "plan/field_locations.h"
 #include "plan/plan.h"
 #include "plan/variables.h"
@@ -15,6 +16,8 @@ namespace plan {
 // Reads and validates a plan file. On failure, returns nullopt and stores all errors in `problems`,
 // sorted by position. These include syntax errors (unknown keys, wrong types, unset variables),
 // inconsistencies (plan_check.h) and missing local files.
+//
+// A short plan has no nodes until complete_plan() adds them. Any plan may omit the version.
 std::optional<Plan> read_plan(const fs::path& file,
                               base::Problems& problems,
                               const Environment& environment = process_environment());
@@ -26,6 +29,20 @@ std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,
                                const Environment& environment = process_environment());
+
+// Returns where the servers of the short plan in `text` are, or nullopt if it is not a short plan.
+// REQUIRES: parse_plan() accepts `text`.
+std::optional<Discovery> parse_discovery(const fs::path& file,
+                                         const std::string& text,
+                                         const Environment& environment = process_environment());
+
+// Returns `discovered` with the keys of the short plan in `text` applied. Variables are expanded
+// only in `text`, never in discovered values (invariant I30). Reports errors like parse_plan().
+std::optional<Plan> complete_plan(const fs::path& file,
+                                  const std::string& text,
+                                  const Plan& discovered,
+                                  base::Problems& problems,
+                                  const Environment& environment = process_environment());
 
 // Returns the JSON Schema of plan.yaml for use in editors. The schema is generated from the same
 // key definitions that the parser uses.

@@ -80,6 +80,39 @@ Key<Plan> defaults_row() {
           [](const Plan&, const fs::path&) { return base::Json(); }};
 }
 
+const MapSchema<Discovery>& discovery_map() {
+  using D = Discovery;
+  static const MapSchema<D> shape{
+      key<D>("urls", &D::urls, texts_value(), "Monitoring or client URLs of one or more servers"),
+      key<D>("ssh", &D::hosts, texts_value(), "Hosts that run the servers or containers"),
+      key<D>("ssh_config", &D::ssh_config, path_value(), "ssh config file; default ~/.ssh/config"),
+      key<D>("sudo", &D::sudo, flag_value(), "Use sudo on the hosts"),
+      key<D>("compose", &D::project, argument_value(), "Compose project that runs the servers"),
+      key<D>("containers", &D::containers, texts_value(), "Containers that run the servers"),
+      key<D>("podman", &D::podman, flag_value(), "Use Podman instead of Docker"),
+      key<D>("socket", &D::socket, path_value(), "Container runtime socket"),
+      key<D>(
+          "statefulset", &D::stateful_set, argument_value(), "StatefulSet that runs the servers"),
+      key<D>("namespace", &D::name_space, argument_value(), "Namespace of the StatefulSet"),
+      key<D>("kube_context", &D::kube_context, argument_value(), "kubeconfig context to use"),
+      key<D>("kubeconfig", &D::kubeconfig, path_value(), "kubeconfig file"),
+  };
+  return shape;
+}
+
+// A Plan holds the discovered nodes instead, so this key is never written.
+Key<Plan> discovery_row() {
+  return {"discover",
+          "Where the servers are; natsctl discovers them for each command. A plan needs either "
+          "this key or `nodes`",
+          Need::optional,
+          map_schema(discovery_map()),
+          [](Plan&, const base::Yaml& yaml, Source& source) {
+            read_map(discovery_map(), source.discovery.emplace(), yaml, source);
+          },
+          [](const Plan&, const fs::path&) { return base::Json(); }};
+}
+
 Codec<std::vector<Node>> nodes_value() {
   const auto codec = node_value();
   return {base::Json::object({{"type", "array"}, {"minItems", 1}, {"items", codec.schema}}),
@@ -108,8 +141,8 @@ const MapSchema<Release>& release_map() {
       key<Release>("version",
                    &Release::version,
                    version_value(),
-                   "Version that every node runs after the upgrade",
-                   Need::required),
+                   "Version that every node runs after the upgrade; default: the version given "
+                   "with --to, or else the running version"),
       key<Release>("binary",
                    &Release::binary,
                    path_value(),
@@ -156,13 +189,12 @@ const MapSchema<Plan>& plan_map() {
                 &Plan::cluster,
                 text_value(),
                 "Name of the cluster; omit it if the servers generate a cluster name at startup"),
-      key<Plan>("release",
-                &Plan::release,
-                map_value(release_map()),
-                "Target release for all nodes",
-                Need::required),
+      key<Plan>(
+          "release", &Plan::release, map_value(release_map()), "Target release for all nodes"),
+      discovery_row(),
       defaults_row(),
-      key<Plan>("nodes", &Plan::nodes, nodes_value(), "Servers in the cluster", Need::required),
+      key<Plan>(
+          "nodes", &Plan::nodes, nodes_value(), "Servers in the cluster, instead of `discover`"),
       key<Plan>("excluded_servers",
                 &Plan::excluded_servers,
                 texts_value(),

@@ -128,7 +128,7 @@ Codec<std::vector<std::string>> commands_value() {
   auto codec = texts_value();
   codec.read = [](std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
     auto variables = source.variables;
-    variables.values["node"] = "";
+    variables.values["node"] = variables.values["release.version"] = "";
     variables.environment = nullptr;
     const auto add = [&](const base::Yaml& item) {
       value.push_back(item.text());

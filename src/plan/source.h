@@ -2,10 +2,12 @@
 #pragma once
 
 #include "base/yaml.h"
+#include "plan/discovery.h"
 #include "plan/field_locations.h"
 #include "plan/plan.h"
 #include "plan/variables.h"
 
+#include <optional>
 #include <string>
 
 namespace plan {
@@ -17,6 +19,7 @@ struct Source {
   Variables variables;
   base::Yaml defaults;  // defaults that apply to every node
   std::string where;    // path of the current field: "nodes[1].executor"
+  std::optional<Discovery> discovery = {};
 
   // Returns the string value of `yaml`, with variables expanded.
   std::string text(const base::Yaml& yaml) const;

@@ -72,12 +72,14 @@ class Deployment {
     return std::optional<Removal>();
   }
 
-  // How a pending config change is applied: by a manual reload or by a config reloader. The value
-  // is `none` if no config change is pending, or if the Pod also differs from its StatefulSet's Pod
-  // template in other ways.
-  enum class ConfigUpdate { none, manual, by_reloader };
+  // Waits until the running server sees `files` as read_file() returns them. Kubernetes updates
+  // mounted ConfigMaps and Secrets with a delay. Returns false if only a restart can ensure that.
+  // Fails if a file has changed since it was first read, because the checks have not seen it.
+  virtual base::Result<bool> sync_files(const std::vector<std::string>& /*files*/) { return true; }
 
-  virtual ConfigUpdate pending_config_update() { return ConfigUpdate::none; }
+  // Returns advice on what may block the connections between this temporary node and the cluster,
+  // in full sentences, or an empty string if the platform has none.
+  virtual std::string network_advice() { return {}; }
 
   // Describes what `natsctl controller` is doing with the servers, and why. Returns an empty string
   // if no controller manages them.

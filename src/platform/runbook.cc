@@ -44,6 +44,11 @@ std::string Runbook::request(const std::string& path) const {
 
 std::string Runbook::on_host(const std::string& command) const {
   if (!spec().is_remote()) return command;
+  return fmt::format("ssh -n {} {}", base::shell_word(spec().host), base::shell_word(command));
+}
+
+std::string Runbook::reading_input(const std::string& command) const {
+  if (!spec().is_remote()) return command;
   return fmt::format("ssh {} {}", base::shell_word(spec().host), base::shell_word(command));
 }
 

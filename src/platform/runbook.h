@@ -48,8 +48,10 @@ class Runbook {
 
   const plan::Release& release() const { return release_; }
 
-  // These functions wrap a command in ssh and sudo, as needed to run it on the node's host.
+  // These functions wrap a command in ssh and sudo, as needed to run it on the node's host. Only
+  // reading_input() passes stdin on; otherwise ssh would consume the lines that are pasted after it.
   std::string on_host(const std::string& command) const;
+  std::string reading_input(const std::string& command) const;
   std::string as_root(const std::string& command) const;
 
   // Returns the command for controlling the node's systemd unit: "systemctl" or "systemctl --user".

@@ -26,7 +26,7 @@ namespace {
 using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxNamedInRunbook = 9;
-constexpr const char* kRollbackHeading = "Rolling back";
+constexpr const char* kRecoveryHeading = "Roll back a failed server";
 constexpr const char* kEndpoint = "xendpointx";  // placeholder for the argument of `get`
 
 // ---- The first page
@@ -126,13 +126,11 @@ std::string describe_rollback_procedure(const RunbookInput& input) {
   if (release_change_of(input.preview.steps) == ReleaseChange::none)
     return "The version does not change. If a server fails, fix it before you move on to the next "
            "server.";
-  return "The previous release stays installed on each server. If a step fails, stop and follow "
-         "\"Rolling back\" below for the affected server. To undo the whole upgrade, roll back "
-         "each upgraded server in reverse order." +
-         std::string(input.functions.empty()
-                         ? ""
-                         : " Then restore the replica counts and remove any temporary node, as "
-                           "described in \"After the last server\".");
+  return fmt::format(
+      "The previous release stays installed on each server. If a server does not come back, stop "
+      "and follow \"{}\". To return the whole cluster to the previous release, at any point, "
+      "follow the sections that begin with \"Undo\".",
+      kRecoveryHeading);
 }
 
 std::string first_page(const RunbookInput& input) {
@@ -170,7 +168,7 @@ await() {{
 field() {{ get "$1" 2>/dev/null | jq -r "${{@:3}}" ".data // . | $2"; }}
 is() {{ [ "$(field "$@")" = true ]; }}
 runs() {{ is varz ".version == \"$1\""; }}
-identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
+{restored}identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
 replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
 healthy() {{
   {check}
@@ -222,7 +220,7 @@ std::string step_title(const Step& step) {
       {"backup-streams", "Back up the streams"},
       {"add-replicas", "Add replicas to keep streams online"},
       {"restore-replicas", "Restore the original replica counts and stream placement"},
-      {"lead-work-queues", "Move work queue and interest stream leaders to the upgraded server"},
+      {"lead-work-queues", "Move work queue and interest stream leaders to an upgraded server"},
       {"wait", "Wait until all servers are healthy"},
       {"activate-release", "Switch to the new release"},
       {"revert-release", "Switch to the previous release"},
@@ -241,7 +239,7 @@ std::string step_title(const Step& step) {
 // Returns where the commands take effect: "on `$HOST`", "on this host". Ignores read-only checks
 // and indented continuation lines.
 std::string describe_hosts(const std::string& script) {
-  static const std::regex remote(R"(^(?:ssh |\w+ --host ssh://)([^ ]+))");
+  static const std::regex remote(R"(^(?:ssh (?:-n )?|\w+ --host ssh://)([^ ]+))");
   static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|#| |fi$))");
   Texts hosts;
   for (const auto& line : base::split(script, '\n')) {
@@ -276,16 +274,15 @@ Texts step_script(const Step& step, const RunbookInput& input) {
 
   const auto version = base::shell_word(input.plan.release.version);
   if (step.action == kVerify && release_change_of(input.preview.steps) != ReleaseChange::none)
-    lines.push_back("await each runs " + version);
+    lines.push_back(step.is_undo() ? "await each restored" : "await each runs " + version);
 
   if (!step.gate && step.action != kVerify) return lines;
   const auto has = [&](const std::string& condition) {
     return step.gate && input.plan.is_member(step.node) &&
            base::contains(step.gate->conditions, condition);
   };
-  if (has("on-target-version")) lines.push_back("await runs " + version);
-  if (has("on-previous-version"))
-    lines.push_back("await runs " + base::shell_word(input.view.nodes.at(step.node).version));
+  if (has("on-target-version") && !step.is_undo()) lines.push_back("await runs " + version);
+  if (has("on-previous-version")) lines.emplace_back("await restored");
   if (step.gate && step.gate->stable_for > input.plan.policy.gates.stable_for)
     lines.push_back(fmt::format(
         "sleep {}", std::chrono::ceil<std::chrono::seconds>(step.gate->stable_for).count()));
@@ -298,6 +295,9 @@ struct Part {
   std::string heading;
   std::vector<std::pair<std::string, std::vector<Step>>> turns =
       {};  // a server, or "", and its steps
+  // Precedes the steps. {} stands for the commands that select the servers.
+  std::string introduction =
+      "Repeat these steps for each server. Before each pass, select the server: {}.";
 };
 
 // Splits the steps into parts, one for each pass over the servers. A cluster step between two
@@ -333,12 +333,52 @@ std::vector<Part> split_into_parts(const RunbookInput& input) {
     }
     parts.back().turns.back().second.push_back(*step);
   }
+  return parts;
+}
 
-  if (release_change_of(steps) == ReleaseChange::none) return parts;
-  parts.push_back({kRollbackHeading});
-  for (const auto& server : members_of(steps)) {
+// Returns the steps of one turn for the way back. As in `natsctl rollback`, the recovery steps replace
+// the change, and custom commands do not run. `last` is the server that is rolled back last.
+std::vector<Step> undo_turn(const std::vector<Step>& turn,
+                            const Steps& steps,
+                            const std::string& last) {
+  std::vector<Step> undo;
+  for (auto step : turn) {
+    const auto& type = step.type();
+    step.id = kUndoPrefix + step.id;
+    if (type.restarts_member() && steps.recovery.contains(step.node)) {
+      const auto& recovery = steps.recovery.at(step.node);
+      undo.insert(undo.end(), recovery.begin(), recovery.end());
+    } else if (step.action == "lead-work-queues") {
+      undo.emplace_back(std::move(step)).node = last;
+    } else if (type.concerns_temp_node() || type.changes_replicas() || step.action == kVerify ||
+               (step.action == "wait" && step.is_of_member())) {
+      undo.push_back(std::move(step));
+    }
+  }
+  return undo;
+}
+
+// Returns the parts that roll back one failed server, and those that undo the whole upgrade. The undo
+// has the structure of the upgrade, with the servers in reverse order.
+std::vector<Part> rollback_parts(const std::vector<Part>& upgrade, const Steps& steps) {
+  const auto members = members_of(steps);
+  if (release_change_of(steps) == ReleaseChange::none || members.empty() ||
+      !steps.recovery.contains(members.front()) || steps.recovery.at(members.front()).empty())
+    return {};
+
+  std::vector<Part> parts = {
+      {kRecoveryHeading, {}, "Select the server with `use`, then follow these steps."}};
+  for (const auto& server : members) {
     if (steps.recovery.contains(server))
-      parts.back().turns.emplace_back(server, steps.recovery.at(server));
+      parts.front().turns.emplace_back(server, steps.recovery.at(server));
+  }
+  for (const auto& [heading, turns, introduction] : upgrade) {
+    auto& part = parts.emplace_back(Part{"Undo: " + base::lower(heading),
+                                         {},
+                                         "Repeat these steps for each server that you have "
+                                         "changed. Before each pass, select the server: {}."});
+    for (auto turn = turns.rbegin(); turn != turns.rend(); ++turn)
+      part.turns.emplace_back(turn->first, undo_turn(turn->second, steps, members.front()));
   }
   return parts;
 }
@@ -355,7 +395,11 @@ class Procedure {
           ++number_,
           code_block(base::printable(input_.save_plan)));
     }
-    for (const auto& part : split_into_parts(input_))
+    const auto upgrade = split_into_parts(input_);
+    for (const auto& part : upgrade)
+      steps += section(part);
+    const auto rollback = rollback_parts(upgrade, input_.preview.steps);
+    for (const auto& part : rollback)
       steps += section(part);
     if (!omitted_.empty()) {
       steps += fmt::format(
@@ -363,7 +407,7 @@ class Procedure {
           "additional steps: {}.\n",
           base::join(omitted_, ", "));
     }
-    return setup() + steps;  // built last, once the variables in use are known
+    return setup(!rollback.empty()) + steps;  // built last, once the variables in use are known
   }
 
  private:
@@ -425,11 +469,9 @@ class Procedure {
         selections.push_back("`use " + merger_.name_of(index_of(turn.first)) + "`");
     }
     const auto introduction =
-        selections.empty() ? std::string()
-        : part.heading == kRollbackHeading
-            ? "Select the server with `use`, then follow these steps.\n\n"
-            : "Repeat these steps for each server. Before each pass, select the server: " +
-                  base::join(selections, ", ") + ".\n\n";
+        selections.empty()
+            ? ""
+            : base::replace_all(part.introduction, "{}", base::join(selections, ", ")) + "\n\n";
     return fmt::format("## {}\n\n{}{}", part.heading, introduction, text);
   }
 
@@ -456,15 +498,17 @@ class Procedure {
     return check + " &&\n  is jsz " + base::shell_word(peers);
   }
 
-  std::string setup() {
+  std::string setup(bool has_rollback) {
     const auto& plan = input_.plan;
     ScriptMerger::Scripts requests;
     ScriptMerger::Scripts checks;
+    ScriptMerger::Scripts versions;
     Texts names;
     std::string ssh;
     for (std::size_t i = 0; i < plan.nodes.size(); ++i) {
       requests[i] = input_.request(plan.nodes[i], std::string("/") + kEndpoint);
       checks[i] = health_check(plan.nodes[i]);
+      versions[i] = "runs " + base::shell_word(input_.view.nodes.at(plan.nodes[i].name).version);
       names.push_back(merger_.name_of(i));
       if (const auto& file = plan.nodes[i].executor.ssh_config; !file.empty())
         ssh =
@@ -473,6 +517,7 @@ class Procedure {
 
     const auto request = merger_.merge(requests);
     const auto check = merger_.merge(checks);
+    const auto restored = has_rollback ? "restored() { " + merger_.merge(versions) + "; }\n" : "";
     const auto table = merger_.table();
     const auto timeout = std::max(plan.policy.gates.timeout, 2 * plan.policy.drain.duration);
 
@@ -490,6 +535,7 @@ class Procedure {
         fmt::arg("ssh", ssh),
         fmt::arg("request", request),
         fmt::arg("check", check),
+        fmt::arg("restored", restored),
         fmt::arg("timeout", std::chrono::ceil<std::chrono::seconds>(timeout).count()));
   }
 

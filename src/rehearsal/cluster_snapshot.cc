@@ -9,6 +9,9 @@
 #include "config/read_config.h"
 #include "nats/config_parser.h"
 #include "nats/version.h"
+#include "plan/executor_location.h"
+#include "plan/plan_reader.h"
+#include "plan/plan_writer.h"
 #include "platform/platform.h"
 
 #include <array>
@@ -278,6 +281,37 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
   return node;
 }
 
+// Keeps only what describes the servers. This also applies when reading, because a snapshot may come
+// from an untrusted pull request (I30).
+plan::Plan topology_of(const plan::Plan& whole) {
+  const auto described = [](plan::Node node) {
+    node.executor = plan::location_of(node.executor);
+    node.release.reset();
+    return node;
+  };
+  plan::Plan topology;
+  topology.cluster = whole.cluster;
+  topology.release.version = whole.release.version;
+  topology.policy.drain = whole.policy.drain;
+  for (const auto& node : whole.nodes)
+    topology.nodes.push_back(described(node));
+  if (const auto& temp = whole.temp_node)
+    topology.temp_node = {
+        .node = described(temp->node), .copy_from = temp->copy_from, .binary = {}};
+  // A plan is valid only if its nodes can be monitored. The sandbox has its own users.
+  if (whole.system_auth) topology.system_auth = {.user = "natsctl"};
+  return topology;
+}
+
+Result<plan::Plan> plan_from_json(const Json& lines) {
+  base::Problems problems;
+  const auto no_variable = [](const std::string&) { return std::optional<std::string>(); };
+  const auto plan =
+      plan::parse_plan("/plan", base::join(lines.texts(), "\n"), problems, no_variable);
+  if (!plan) return Error(ErrorCode::invalid, problems.front().what);
+  return topology_of(*plan);
+}
+
 // Replays a server's recorded monitoring responses.
 class RecordedServer final : public cluster::MonitoringClient {
  public:
@@ -324,6 +358,8 @@ Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
     snapshot.nodes.push_back(*std::move(read));
   }
   snapshot.streams = TRY(read_streams(poller, now));
+  snapshot.plan = topology_of(plan);
+  snapshot.plan->release.version = snapshot.nodes.front().version();
   return snapshot;
 }
 
@@ -334,11 +370,14 @@ std::string to_text(const ClusterSnapshot& snapshot) {
   auto streams = Json::array();
   for (const auto& stream : snapshot.streams)
     streams.push(without_volatile_data(stream.to_json()));
+  const auto plan = snapshot.plan ? base::split(base::trim(plan::write_plan(*snapshot.plan)), '\n')
+                                  : std::vector<std::string>();
   const auto taken = std::chrono::floor<std::chrono::seconds>(snapshot.taken);
   return Json::object({{"apiVersion", kFormat},
                        {"kind", kKind},
                        {"natsctl", snapshot.natsctl},
                        {"taken", base::format_time(taken)},
+                       {"plan", Json(plan)},
                        {"nodes", std::move(nodes)},
                        {"streams", std::move(streams)}})
              .dump_pretty() +
@@ -375,6 +414,10 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   }
   for (const auto& stream : (*json)["streams"].items())
     snapshot.streams.push_back(StreamModel::from_json(stream));
+  if ((*json)["plan"].items().empty()) return snapshot;
+  auto plan = plan_from_json((*json)["plan"]);
+  if (!plan) return std::move(plan).error().in(file.string());
+  snapshot.plan = *std::move(plan);
   return snapshot;
 }
 

@@ -11,6 +11,7 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ struct NodeSnapshot {
   std::string os = {};
   std::string arch = {};
   std::uint64_t free_bytes = 0;
+  // The config that the rehearsal changes to (--config). Not part of a snapshot file.
+  std::optional<config::ServerConfig> next_config = {};
 
   std::string version() const;  // running server version; empty if unknown
 };
@@ -39,6 +42,9 @@ struct ClusterSnapshot {
   base::WallTime taken = {};
   std::vector<NodeSnapshot> nodes = {};
   std::vector<StreamModel> streams = {};
+  // What discovery would find, for a short plan: the nodes, the place of the temporary node, the
+  // drain settings and the running version. Never has commands, credentials or binaries.
+  std::optional<plan::Plan> plan = {};
 
   const NodeSnapshot* find(const std::string& node) const;
 };

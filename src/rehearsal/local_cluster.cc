@@ -242,9 +242,10 @@ int start_local_cluster(const upgrade::Settings& settings, const std::string& pl
 }
 
 int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
-  const auto session =
-      upgrade::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
-          .session;
+  const auto session = upgrade::open_session(settings,
+                                             {.locations = {std::filesystem::absolute(plan_file)}},
+                                             upgrade::Needs::monitoring)
+                           .session;
   return session ? run_locked(*session, down) : run::kUsageError;
 }
 

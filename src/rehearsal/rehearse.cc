@@ -7,9 +7,12 @@
 #include "base/text.h"
 #include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
+#include "findings/not_checked.h"
 #include "output/console.h"
 #include "output/reports.h"
+#include "playbook/reload.h"
 #include "playbook/render.h"
+#include "rehearsal/config_validation.h"
 #include "rehearsal/snapshot_checks.h"
 #include "run/exit_code.h"
 #include "upgrade/execute_run.h"
@@ -40,23 +43,15 @@ const findings::Kind kSandboxDataDamaged(
                     "upgrade. Afterwards, a stored message was missing or changed, an acked "
                     "message was redelivered, or the data could not be read."});
 
-const findings::Kind kPartNotRehearsed(
-    {.id = "part-not-rehearsed",
-     .severity = findings::Severity::note,
-     .why = "The rehearsal cannot detect problems with features that it does not test.",
-     .explanation =
-         "Only natsctl's own clients connect to the sandbox, and they only use the NATS protocol "
-         "over TCP. The sandbox also omits anything that would reach beyond this host: hooks, leaf "
-         "nodes that are not in the plan, config keys that refer to other files or services, and "
-         "unknown config keys. Use `natsctl drill` to test whether your applications reconnect."});
-
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",
      .severity = findings::Severity::error,
      .why = "This playbook only applies a config change, so a rehearsal without that change proves "
             "nothing.",
-     .explanation = "The sandbox servers start from the config files currently on disk, which "
-                    "already contain the change. Reloading them therefore tests nothing."});
+     .explanation =
+         "The sandbox servers start from the config files currently on disk, which "
+         "already contain the change. Reloading them therefore tests nothing. To rehearse a "
+         "change before you install it, pass the new files with --config."});
 
 upgrade::NewRun make_run(const plan::Plan& after,
                          const playbook::Playbook& playbook,
@@ -87,6 +82,9 @@ struct Verdict {
   std::string verified = {};              // the result of comparing the streams, if they are intact
   std::string damage = {};                // the first difference, if they are not
   std::vector<std::string> omitted = {};  // see omitted_parts()
+
+  // Returns whether `findings` prevented the run.
+  bool is_refused() const { return run.reason == run::Reason::findings && !findings.empty(); }
 };
 
 // How the sandbox run reports its progress.
@@ -108,7 +106,8 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
   if (!verdict.verified.empty())
     listed.push_back(
         {.id = "JetStream", .severity = findings::Severity::note, .what = verdict.verified});
-  findings::append(listed, findings::with_id(run::fold(run.events).findings, kPartNotRehearsed.id));
+  findings::append(
+      listed, findings::with_id(run::fold(run.events).findings, findings::kPartNotRehearsed.id));
 
   const auto summary = output::markdown_summary(run.events, title, run.exit_code(), listed);
   const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&
@@ -189,22 +188,41 @@ void report_untested_reload(Verdict& verdict) {
   if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
 }
 
+// Returns whether any server runs a version other than the target.
+bool changes_version(const plan::Plan& plan, const ClusterSnapshot& cluster) {
+  return std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
+    const auto* recorded = cluster.find(node.name);
+    return recorded == nullptr || recorded->version() != plan.release.version;
+  });
+}
+
+// Applies the changed configs to the sandbox as `natsctl reload --config` would, including its checks.
+Verdict run_reload(const upgrade::Session& sandbox_session,
+                   const Sandbox& sandbox,
+                   const findings::Findings& omissions,
+                   upgrade::RunOptions run_options) {
+  auto session = sandbox_session.with(
+      upgrade::with_release(sandbox_session.plan, sandbox.before.begin()->second));
+  session.plan.policy.playbook = playbook::kReload;
+  session.source.files.path = sandbox.next_configs;
+  const auto playbook = upgrade::load_playbook(session);
+  if (!playbook) return {};
+
+  const auto review = upgrade::review_cluster(session, *playbook);
+  if (auto open = findings::blocking(review.findings, session.plan.policy.accept); !open.empty())
+    return {.run = {.reason = run::Reason::findings}, .findings = std::move(open)};
+  session.plan = review.plan;
+  auto new_run = make_run(session.plan, *playbook, review.preview, omissions);
+  new_run.verified = "every sandbox server has loaded the new config";
+  run_options.is_checked = true;
+  return {.run = upgrade::execute_run(session, new_run, run_options)};
+}
+
 // Upgrades the sandbox to each release of the path. Returns the last run.
 upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
-                                     const Options& options,
                                      const Model& model,
-                                     const std::vector<std::string>& omitted,
-                                     Progress progress) {
-  upgrade::RunOptions run_options;
-  run_options.is_quiet = progress == Progress::few_lines;
-  run_options.deadline = options.deadline;
-  run_options.html = options.html;
-  run_options.keeps_run = false;
-
-  findings::Findings omissions;
-  for (const auto& part : omitted)
-    omissions.push_back(kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
-
+                                     const findings::Findings& omissions,
+                                     upgrade::RunOptions run_options) {
   upgrade::RunSummary last;
   for (const auto& release : model.releases.path) {
     session.plan = upgrade::with_release(session.plan, release);
@@ -224,6 +242,30 @@ upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
   return last;
 }
 
+// Makes the changes to the sandbox: first the reload, if there is one, and then the upgrade.
+Verdict change_sandbox(upgrade::Session& session,
+                       const Model& model,
+                       const Sandbox& sandbox,
+                       const std::vector<std::string>& omitted,
+                       upgrade::RunOptions run_options) {
+  findings::Findings omissions;
+  for (const auto& part : omitted)
+    omissions.push_back(
+        findings::kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
+
+  if (!sandbox.next_configs.empty()) {
+    auto reloaded = run_reload(session, sandbox, omissions, run_options);
+    if (reloaded.run.reason != run::Reason::succeeded ||
+        !changes_version(model.plan, model.cluster))
+      return reloaded;
+    if (const auto left = reloaded.run.time_left)
+      run_options.deadline = base::format_duration(*left);
+  }
+  Verdict verdict{.run = run_upgrade_path(session, model, omissions, run_options)};
+  if (has_effect(model, playbook::Effect::reloads_config)) report_untested_reload(verdict);
+  return verdict;
+}
+
 // Runs the rehearsal. Returns an error if the sandbox fails to start.
 base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
                                           const Options& options,
@@ -233,6 +275,10 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
     if (settings.output == output::Output::text && progress == Progress::live_view)
       output::print_line(sentence);
   };
+  const auto validation = TRY(validate_configs(model.cluster, model.releases));
+  if (!validation.rejections.empty())
+    return Verdict{.run = {.reason = run::Reason::findings}, .findings = validation.rejections};
+
   print_progress("Rehearsing on a local copy of the cluster. The real cluster is not changed.");
   const auto started = start_sandbox({.plan = model.plan,
                                       .cluster = model.cluster,
@@ -248,15 +294,23 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
   upgrade::Session session(in_sandbox, plan);
-  const auto omitted = omitted_parts(model, running.sandbox);
-  Verdict verdict{.run = run_upgrade_path(session, options, model, omitted, progress),
-                  .omitted = omitted};
+  auto omitted = omitted_parts(model, running.sandbox);
+  omitted.insert(omitted.end(), validation.untested.begin(), validation.untested.end());
+  if (!options.snapshot.empty())
+    omitted.emplace_back("the preflight checks that need the real cluster");
+
+  upgrade::RunOptions run_options;
+  run_options.is_quiet = progress == Progress::few_lines;
+  run_options.deadline = options.deadline;
+  run_options.html = options.html;
+  run_options.keeps_run = false;
+  auto verdict = change_sandbox(session, model, running.sandbox, omitted, run_options);
+  verdict.omitted = omitted;
 
   // Skip the data comparison if the run was interrupted or refused.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
       verdict.run.exit_code() != run::kRefused)
     compare_data(session, *running.load, verdict);
-  if (has_effect(model, playbook::Effect::reloads_config)) report_untested_reload(verdict);
   return verdict;
 }
 
@@ -284,6 +338,44 @@ int report_findings(const upgrade::Settings& settings,
   return write_reports(options, plan.cluster, {.run = rejected, .findings = blocking});
 }
 
+// Adds the configs of --config to the cluster. Returns the exit code.
+int read_next_configs(const Options& options, Input& input) {
+  if (options.config.empty()) return run::kSuccess;
+  const auto path = std::filesystem::absolute(options.config).string();
+  for (auto& recorded : input.cluster.nodes) {
+    if (!input.plan.is_member(recorded.name)) continue;
+    const auto& node = *input.plan.find(recorded.name);
+    auto config = input.session ? config::read_server_config(node, {.path = path})
+                                : config::read_offline_config(node, path, recorded.config);
+    if (!config)
+      return report_start_failure(options, input.plan, std::move(config).error().in("--config"));
+    recorded.next_config = *std::move(config);
+  }
+  return run::kSuccess;
+}
+
+// Chooses the path and runs the checks that need only `input.cluster`. Returns the exit code. A
+// config change is checked later, on the sandbox.
+int review_snapshot(const upgrade::Settings& settings, const Options& options, Input& input) {
+  if (const int exit_code = read_next_configs(options, input)) return exit_code;
+  input.path = {input.plan.release};
+  if (!options.config.empty() && !changes_version(input.plan, input.cluster)) return run::kSuccess;
+
+  auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
+  input.path = path.releases;
+  input.short_outages = find_short_outages(input.plan, input.cluster, input.playbook);
+  auto findings = std::move(path.findings);
+  findings::append(
+      findings,
+      check_snapshot(
+          upgrade::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
+
+  if (const int exit_code = report_findings(settings, options, input.plan, findings))
+    return exit_code;
+  if (settings.output == output::Output::text) output::print_line(to_line(findings.back()));
+  return run::kSuccess;
+}
+
 Input read_running_cluster(const upgrade::Settings& settings, const Options& options) {
   auto opened = upgrade::open_session(settings, options.source);
   if (!opened.session) return {.failed = opened.exit_code};
@@ -295,20 +387,22 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
 
-  const auto review = upgrade::review_cluster(session, input.playbook);
-  input.path = review.path.releases;
-  input.short_outages = review.preview.steps.short_outages;
-  input.failed = output::fail_if_interrupted(settings.output);
-  if (input.failed != run::kSuccess) return input;
-  input.failed = report_findings(settings, options, review.plan, review.findings);
-  if (input.failed != run::kSuccess) return input;
+  // The live checks would test the configs that --config replaces.
+  if (options.config.empty()) {
+    const auto review = upgrade::review_cluster(session, input.playbook);
+    input.path = review.path.releases;
+    input.short_outages = review.preview.steps.short_outages;
+    input.failed = output::fail_if_interrupted(settings.output);
+    if (input.failed != run::kSuccess) return input;
+    input.failed = report_findings(settings, options, review.plan, review.findings);
+    if (input.failed != run::kSuccess) return input;
+  }
 
   auto cluster =
-      read_cluster(review.plan, *session.poller, session.poller->cached(), session.executors);
-  if (cluster)
-    input.cluster = *std::move(cluster);
-  else
-    input.failed = output::fail(cluster.error(), run::kRefused);
+      read_cluster(input.plan, *session.poller, session.poller->fetch(), session.executors);
+  if (!cluster) return {.failed = output::fail(cluster.error(), run::kRefused)};
+  input.cluster = *std::move(cluster);
+  input.failed = options.config.empty() ? run::kSuccess : review_snapshot(settings, options, input);
   return input;
 }
 
@@ -321,30 +415,26 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
     return input;
   }
 
-  auto plan = upgrade::load_plan(settings, options.source, upgrade::NamedFiles::unchecked).plan;
   auto cluster = read_snapshot(options.snapshot);
-  if (!cluster) output::print_error(cluster.error().what);
-  if (!plan || !cluster) return input;
+  if (!cluster) return {.failed = output::fail(cluster.error(), run::kUsageError)};
+  auto source = options.source;
+  source.recorded = cluster->plan.value_or(plan::Plan());
+  source.recorded->file = std::filesystem::absolute(source.locations.front());
+  auto plan = upgrade::load_plan(settings, source, upgrade::NamedFiles::unchecked).plan;
+  if (!plan) return input;
   auto playbook = upgrade::load_playbook(*plan);
   if (!playbook) return input;
 
+  if (plan->release.version.empty() || playbook->release == playbook::ReleaseChange::none)
+    plan->release = {.version = source.recorded->release.version,
+                     .binary = {},
+                     .sha256 = {},
+                     .mirror = plan->release.mirror};
   input.plan = *std::move(plan);
   input.plan.policy.accept.add_all(settings.accept.entries);
   input.playbook = *std::move(playbook);
   input.cluster = *std::move(cluster);
-
-  auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
-  input.path = path.releases;
-  input.short_outages = find_short_outages(input.plan, input.cluster, input.playbook);
-  auto findings = std::move(path.findings);
-  findings::append(
-      findings,
-      check_snapshot(
-          upgrade::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
-
-  input.failed = report_findings(settings, options, input.plan, findings);
-  if (input.failed == run::kSuccess && settings.output == output::Output::text)
-    output::print_line(to_line(findings.back()));
+  input.failed = review_snapshot(settings, options, input);
   return input;
 }
 
@@ -357,6 +447,13 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   auto input = options.snapshot.empty() ? read_running_cluster(settings, options)
                                         : read_recorded_cluster(settings, options);
   if (input.failed != run::kSuccess) return input.failed;
+
+  if (options.config.empty() && input.playbook.release != playbook::ReleaseChange::none &&
+      !changes_version(input.plan, input.cluster)) {
+    const auto what = "every server already runs " + input.plan.release.version +
+                      "; pass another version with --to, or a config change with --config";
+    return report_start_failure(options, input.plan, {base::ErrorCode::invalid, what});
+  }
 
   const auto binaries = SandboxDirectory::create();
   if (!binaries) return report_start_failure(options, input.plan, binaries.error());
@@ -380,6 +477,8 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                     .short_outages = input.short_outages};
   const auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
   if (!verdict) return report_start_failure(options, input.plan, verdict.error());
+  if (verdict->is_refused())
+    return report_findings(settings, options, input.plan, verdict->findings);
 
   if (settings.output == output::Output::text) print_verdict(*verdict);
   return write_reports(options, input.plan.cluster, *verdict);
@@ -440,6 +539,15 @@ upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review
                 verdict.verified.empty() ? "No messages were lost."
                                          : "No acked stream messages were lost or changed.",
                 base::first_few(verdict.omitted, 2))};
+  }
+
+  if (verdict.is_refused()) {
+    return {
+        .reason = run::Reason::rehearsal_failed,
+        .text = fmt::format(
+            "The rehearsal FAILED for {}.\nCause: {}\nThe real upgrade would fail the same way.",
+            verdict.findings.front().subject,
+            first_line_of(verdict.findings.front().what))};
   }
 
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;

@@ -11,8 +11,8 @@
 // `natsctl rehearse` upgrades a local copy of the cluster:
 //
 // 1. Check the plan against the running cluster or a snapshot file.
-// 2. Start a sandbox with the cluster's versions, configs and streams.
-// 3. Upgrade the sandbox to each version on the path, under core NATS and JetStream load.
+// 2. Validate the complete configs with each version, and start a sandbox with the cluster's versions, configs and streams.
+// 3. Reload the sandbox if --config is given, and upgrade it to each version on the path, under core NATS and JetStream load.
 // 4. Verify that the streams hold every acked message, and list what was not tested (invariant I22).
 //
 // A rehearsal fails on disruption or data loss, but not because the local host is slow.
@@ -24,6 +24,7 @@ struct Options {
   upgrade::PlanSource source;
   std::string from_binary;  // binary of the currently running version
   std::string snapshot;     // snapshot file to use instead of the live cluster
+  std::string config;       // changed configs, as for `natsctl reload --config`
   std::uint64_t data_limit = kDefaultDataLimit;
   std::string deadline;  // a duration
 

@@ -4,17 +4,12 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
-#include "platform/go_arch.h"
 #include "platform/platform.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
 
-#include <fstream>
-
-#include <elf.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 namespace rehearsal {
@@ -37,34 +32,11 @@ const findings::Kind kForeignBinary(
          "binary from one of the servers. That file is controlled by another host, container or "
          "user, so it could contain anything."});
 
-// Returns the architecture name used by nats-server releases, or an empty string if unknown.
-std::string architecture_name(std::uint16_t machine) {
-  switch (machine) {
-    case EM_X86_64:
-      return "amd64";
-    case EM_AARCH64:
-      return "arm64";
-    case EM_ARM:
-      return "arm";
-    case EM_386:
-      return "386";
-    default:
-      return {};
-  }
-}
-
 // Checks that this host can run a binary.
 Result<void> check_architecture(const fs::path& binary) {
-  std::ifstream file(binary, std::ios::binary);
-  Elf64_Ehdr header{};
-  file.read(reinterpret_cast<char*>(&header), sizeof header);
-  if (!file || std::string_view(reinterpret_cast<char*>(header.e_ident), SELFMAG) != ELFMAG)
-    return {};  // a script or unreadable; running it reports any error
-  utsname host{};
-  ::uname(&host);
-  const auto own = platform::go_arch(host.machine);
-  const auto built_for = architecture_name(header.e_machine);
-  if (built_for.empty() || own.starts_with(built_for)) return {};
+  const auto own = release::this_platform().arch;
+  const auto built_for = release::architecture_of(binary);
+  if (own.starts_with(built_for)) return {};
   return Error(ErrorCode::invalid,
                fmt::format("{} is built for {}, but this host is {}; use a binary for this host",
                            binary.string(),
@@ -203,7 +175,17 @@ Result<Releases> find_releases(const plan::Plan& plan,
   }
 
   Releases releases{.before = {}, .path = path};
+  for (const auto& [version, its_nodes] : nodes) {
+    const auto release = TRY(find_release(plan, version, its_nodes, sources, releases.risks));
+    for (const auto* node : its_nodes)
+      releases.before[node->name] = release;
+  }
+
   for (auto& release : releases.path) {
+    if (release.binary.empty() && nodes.contains(release.version)) {
+      release.binary = releases.before.at(nodes.at(release.version).front()->name).binary;
+      continue;
+    }
     auto file = release.binary.empty() ? download_binary(release, plan, sources) : release.binary;
     if (!file && file.error().code == ErrorCode::refused) {
       releases.risks.push_back(release::download_failure(file.error()));
@@ -211,12 +193,6 @@ Result<Releases> find_releases(const plan::Plan& plan,
     }
     release.binary = TRY(std::move(file));
     TRY(verify_release_binary(release.binary, release.version, release.sha256));
-  }
-
-  for (const auto& [version, its_nodes] : nodes) {
-    const auto release = TRY(find_release(plan, version, its_nodes, sources, releases.risks));
-    for (const auto* node : its_nodes)
-      releases.before[node->name] = release;
   }
   return releases;
 }

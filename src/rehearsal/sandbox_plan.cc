@@ -5,6 +5,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "config/config_editor.h"
 #include "plan/codec.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
@@ -35,14 +36,14 @@ Result<void> check_file_name(const std::string& name) {
 
 // nats-server appends an account's name to the store directory without escaping it.
 // Source: nats-server server/jetstream.go, Account.EnableJetStream.
-Result<void> check_account_names(const NodeSnapshot& node) {
-  for (const auto& account : node.config.accounts()) {
+Result<void> check_account_names(const std::string& node, const config::ServerConfig& config) {
+  for (const auto& account : config.accounts()) {
     if (("/" + account + "/").find("/../") == std::string::npos) continue;
     return Error(
         ErrorCode::invalid,
         fmt::format(
             "{}: account {} could make the server write outside the sandbox; rename the account",
-            node.name,
+            node,
             base::quoted(account)));
   }
   return {};
@@ -105,7 +106,7 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
       return Error(ErrorCode::not_found,
                    node.name + ": not in the snapshot; take a new snapshot with this plan");
     }
-    TRY(check_account_names(*original));
+    TRY(check_account_names(node.name, original->config));
     server.original_config = original->config;
     server.certificates = original->certificates;
     const auto varz = original->monitoring.find("varz");
@@ -114,6 +115,37 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
     servers.push_back(std::move(server));
   }
   return servers;
+}
+
+// Returns the server as it is after the config change. Its certificates and the accounts of its
+// resolver stay the same.
+SandboxServer with_config(SandboxServer server, config::ServerConfig next) {
+  const auto& current = server.original_config;
+  for (const auto listener : config::kListeners) {
+    const auto from = current.tls(listener);
+    const auto to = next.tls(listener);
+    if (!from || !to || from->certificates.empty()) continue;
+    for (const auto& file : to->certificates)
+      server.certificates.try_emplace(file, server.certificates[from->certificates.front()]);
+  }
+  for (const auto& [account, jwt] : current.preloaded_accounts())
+    config::ConfigEditor(next).preload_account(account, jwt);
+  server.original_config = std::move(next);
+  server.node.config = server.node.config.parent_path() / "next" / server.node.config.filename();
+  return server;
+}
+
+// `header` precedes each config.
+Result<void> write_configs(const std::vector<SandboxServer>& servers,
+                           const std::string& header,
+                           std::vector<std::string>& left_out) {
+  const auto configs = make_sandbox_configs(servers, left_out);
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    const auto& file = servers[i].node.config;
+    TRY(base::create_directory(file.parent_path()));
+    TRY(base::write_file(file, header + configs[i].text(), base::FileMode::secret));
+  }
+  return {};
 }
 
 // Sets up credentials for natsctl's clients and for each account.
@@ -202,11 +234,22 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
         place_server(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
   }
 
-  TRY(set_up_credentials(source, servers, sandbox, directory));
-  const auto configs = make_sandbox_configs(servers, sandbox.left_out);
-  for (std::size_t i = 0; i < servers.size(); ++i) {
-    TRY(base::write_file(servers[i].node.config, configs[i].text(), base::FileMode::secret));
+  // The changed configs get the same credentials as the current ones.
+  for (std::size_t i = 0; i < plan.nodes.size(); ++i) {
+    const auto& next = source.cluster.find(plan.nodes[i].name)->next_config;
+    if (!next) continue;
+    TRY(check_account_names(plan.nodes[i].name, *next));
+    servers.push_back(with_config(servers[i], *next));
   }
+  TRY(set_up_credentials(source, servers, sandbox, directory));
+  const auto changed = servers.begin() + std::ssize(plan.nodes);
+  TRY(write_configs({servers.begin(), changed}, "", sandbox.left_out));
+  if (changed == servers.end()) return sandbox;
+
+  // The header makes the servers reload even if the change is limited to replaced keys.
+  sandbox.left_out = {"changes to names, addresses, paths, certificates and account JWTs"};
+  TRY(write_configs({changed, servers.end()}, "# changed\n", sandbox.left_out));
+  sandbox.next_configs = directory / "next/{node}.conf";
   return sandbox;
 }
 

@@ -26,6 +26,8 @@ struct Sandbox {
   std::map<std::string, plan::Auth> credentials;
   // Config features omitted from the sandbox, such as "the gateways to cluster 'WEST'".
   std::vector<std::string> left_out;
+  // The files derived from NodeSnapshot::next_config, as a value for --config. Empty if there are none.
+  std::string next_configs = {};
 };
 
 // Describes the real cluster that make_sandbox() copies, and the releases that the copy runs.

@@ -34,7 +34,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
   for (const auto& node : plan.nodes) {
     nodes.push_back(&node);
     if (const auto* recorded = snapshot.find(node.name)) {
-      configs.emplace(node.name, recorded->config);
+      configs.emplace(node.name, recorded->next_config.value_or(recorded->config));
       platform::Facts host;
       host.free_bytes = recorded->free_bytes;
       if (!recorded->os.empty()) hosts.emplace(node.name, std::move(host));
@@ -85,7 +85,7 @@ upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
   config::ServerConfigs configs;
   for (const auto& node : plan.nodes) {
     if (const auto* recorded = snapshot.find(node.name))
-      configs.emplace(node.name, recorded->config);
+      configs.emplace(node.name, recorded->next_config.value_or(recorded->config));
   }
   // Skip the per-release checks, since the sandbox obtains its own binaries.
   return upgrade::choose_path(plan,

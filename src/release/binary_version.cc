@@ -5,6 +5,9 @@
 #include "base/process.h"
 #include "base/text.h"
 
+#include <fstream>
+
+#include <elf.h>
 #include <fmt/core.h>
 
 namespace release {
@@ -12,6 +15,26 @@ namespace release {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+std::string architecture_of(const std::filesystem::path& binary) {
+  std::ifstream file(binary, std::ios::binary);
+  Elf64_Ehdr header{};
+  file.read(reinterpret_cast<char*>(&header), sizeof header);
+  if (!file || std::string_view(reinterpret_cast<char*>(header.e_ident), SELFMAG) != ELFMAG)
+    return {};
+  switch (header.e_machine) {
+    case EM_X86_64:
+      return "amd64";
+    case EM_AARCH64:
+      return "arm64";
+    case EM_ARM:
+      return "arm";
+    case EM_386:
+      return "386";
+    default:
+      return {};
+  }
+}
 
 Result<std::string> version_of(const std::filesystem::path& binary, const std::string& sha256) {
   if (!sha256.empty()) {

@@ -47,6 +47,12 @@ inline constexpr Change kKickRequest{2, 10, 0};
 // Source: server/server.go, authBlockDefined; CVE-2023-47090.
 inline constexpr Change kClosesGlobalAccount{2, 10, 2};
 
+// From this version on, a server logs JetStream API requests with unknown fields.
+// Source: server/jetstream_api.go, unmarshalRequest.
+inline constexpr Change kLogsInvalidRequests{2, 11, 0};
+// From this version on, it also rejects them by default. Source: PR 7049.
+inline constexpr Change kStrictRequests{2, 12, 0};
+
 // ---- Elections
 
 // From this version on, Raft votes carry the current election term. Older servers send the previous

@@ -171,6 +171,9 @@ Matches series(const ConditionInput& input) {
   const auto which = input.argument.text();
   std::vector<std::string> matches;
   if (which == "unknown") {
+    // is_exposed() passes 0.0.0 to evaluate a release on its own.
+    if (from != to && input.from != nats::Version{} && !input.rules.series_of(input.from))
+      matches.push_back(series_name(input.from));
     if (!input.rules.series_of(input.to)) matches.push_back(series_name(input.to));
     return make_result(std::move(matches));
   }
@@ -234,8 +237,8 @@ const std::vector<Condition>& conditions() {
        "target version's format",
        store_index},
       {"series",
-       "skipped: the version change skips a minor version; unknown: the target minor version is "
-       "not in the release catalog",
+       "skipped: the version change skips a minor version; unknown: the running or the target "
+       "minor version is not in the release catalog",
        series},
       {"releases",
        "three: at least three versions are involved, including the target version",

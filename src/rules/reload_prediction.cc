@@ -34,7 +34,8 @@ ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
   auto settings = base::Json::object({{"has_jetstream", facts.has_jetstream},
                                       {"conf", facts.conf},
                                       {"file", facts.file},
-                                      {"clients", facts.clients}});
+                                      {"clients", facts.clients},
+                                      {"has_discovered_gateways", facts.has_discovered_gateways}});
   const auto applies = [&](const ReloadRule& rule) {
     return rule.versions.contains(facts.version) &&
            (rule.when.is_null() || matches_pattern(settings, rule.when));

@@ -118,8 +118,12 @@ reload_bugs:
       - { has_jetstream: "true", conf.store_dir: set, file.store_dir: "!set" }
     effect: restart
     what: a reload bug that drops the flags -js and -sd
-  # Source: commit 4aa328fa0.
-  - { keys: [gateway.tls], versions: "<2.11.4", what: discovered gateways keep the old certificate until a restart }
+  # Source: issue 6875, and commit 4aa328fa0.
+  - keys: [gateway.tls]
+    versions: "<2.11.4"
+    when: { has_discovered_gateways: "true" }
+    effect: restart
+    what: a reload bug that keeps the old certificate for discovered gateways
   # Source: issue 8606, and PR 8609 of September 2026. Which patch of 2.14 has that fix is not reviewed.
   - versions: "<2.15"
     when: { conf.operator: set, clients: [nats.js, nats.ws, nats.deno] }
@@ -667,13 +671,14 @@ incompatibilities:
     remedy: Update natsctl, or read the upgrade guide for that version and rehearse the upgrade.
     explanation: >-
       natsctl's built-in release catalog covers only the series that existed when it was last reviewed.
-      Every series so far has introduced incompatibilities that servers do not report. All checks on the
-      cluster itself still apply.
+      Every series so far has introduced incompatibilities that servers do not report. This also applies
+      when you leave such a series, because the target version may not read its JetStream store. All checks
+      on the cluster itself still apply.
     source: the series in natsctl's rules.yaml
     rules:
       - kind: new-release
         when: { series: unknown }
-        what: "The {matches} series is not in natsctl's release catalog."
+        what: "natsctl's release catalog does not cover {matches}."
 
   - id: lost-consumers
     severity: risk

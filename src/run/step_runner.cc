@@ -10,6 +10,7 @@
 #include "cluster/data_loss.h"
 #include "cluster/diagnosis.h"
 #include "cluster/restart_risks.h"
+#include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
 #include "platform/fact_cache.h"
 #include "platform/last_output.h"
@@ -100,6 +101,16 @@ std::string describe_stability_wait(const playbook::Step& step, const RunState& 
 std::string without_numbers(const std::string& text) {
   static const std::regex number(R"(\b\d[\d.]*)");
   return std::regex_replace(text, number, "0");
+}
+
+Result<bool> can_ignore_unready_peers(const RunnerContext& context, const std::string& node) {
+  const auto& plan = context.plan;
+  std::map<std::string, bool> is_ready;
+  for (const auto* peer : plan.nodes_of_cluster(plan.cluster_of(node))) {
+    if (peer->name != node)
+      is_ready[peer->name] = TRY(context.executors.at(peer->name)->facts()).is_ready;
+  }
+  return gates::can_ignore_unready_peers(is_ready, context.poller.cached(), plan.policy.accept);
 }
 
 }  // namespace
@@ -424,7 +435,7 @@ Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
   const auto are_ready = [&]() -> Result<bool> {
     unready = TRY(executor.find_unready_peers());
     wait.progress = fmt::format("{}: waiting because {}", step.node, unready);
-    return unready.empty();
+    return unready.empty() || TRY(can_ignore_unready_peers(context_, step.node));
   };
   if (!TRY(context.wait_until(wait, are_ready)))
     return Error(ErrorCode::timeout, fmt::format("{} was not stopped: {}", step.node, unready));

@@ -169,7 +169,7 @@ run::Reason report_outcome(Session& session,
                                                          : run::Reason::journal_failed;
   if (!outcome || !outcome->is_recorded)
     output::fail(settings.output, reason, outcome ? outcome->text : outcome.error().what);
-  if (!options.keeps_run) return reason;
+  if (!options.keeps_run || (options.will_retry && options.will_retry(state))) return reason;
   report_stopped_server(session, state);
   if (settings.output == output::Output::text) {
     output::print(output::next_steps_text(

@@ -52,6 +52,9 @@ struct RunOptions {
   // Whether the run can proceed only if the test traffic configured in the plan starts. Aborts and
   // rollbacks can proceed without test traffic, so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;
+  // Returns whether the command will start another run by itself. The summary then names no next
+  // steps.
+  std::function<bool(const run::RunState&)> will_retry = nullptr;
 
   bool is_rehearsal() const { return !keeps_run; }
 };

@@ -53,7 +53,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
           is_rollback     ? "rollback"
           : only_restarts ? state.playbook
                           : state.command,
-          done,
+          state.reason && run::is_rolled_back(*state.reason) ? "-" : done,
           state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
           state.reason ? std::string(id_of(*state.reason))
           : is_running ? status + holder->description

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/printable.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
@@ -75,6 +76,23 @@ LoadedPlan report_load_error(const Settings& settings,
   return {.exit_code = print_verdict(settings, found, {})};
 }
 
+void override_auth(plan::Auth& auth, const plan::Auth& options) {
+  const bool logs_in = !options.context.empty() || !options.user.empty() ||
+                       !options.creds.empty() || !options.nkey.empty();
+  if (logs_in) {
+    auto tls = auth;
+    auth = options;
+    auth.ca = tls.ca;
+    auth.cert = tls.cert;
+    auth.key = tls.key;
+    auth.tls_name = tls.tls_name;
+  }
+  if (!options.tls_name.empty()) auth.tls_name = options.tls_name;
+  if (!options.ca.empty()) auth.ca = options.ca;
+  if (!options.cert.empty()) auth.cert = options.cert;
+  if (!options.key.empty()) auth.key = options.key;
+}
+
 bool url_has_credentials(const std::string& location) {
   const auto url = nats::Url::parse(location);
   return url && url->has_user;
@@ -113,6 +131,13 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
   download.sha256 = release.sha256;
   if (source.names_release()) {
     const auto version = TRY(version_named_by(source, download));
+    if (source.to.empty() && !release.version.empty() && version != release.version) {
+      return invalid_usage(fmt::format(
+          "{0} is version {1}, but the plan specifies {2}; update the plan, or pass --to {1}",
+          source.binary.empty() ? "--image" : "--binary",
+          version,
+          release.version));
+    }
     const bool has_files = !source.binary.empty() || !source.image.empty();
     if (version != release.version || has_files) {
       release = {.version = version,
@@ -192,7 +217,8 @@ void move_into_own_directory(plan::Plan& plan) {
 }
 
 // Reads a discovered plan from its text, so that it passes the same validation as a file.
-LoadedPlan validate_discovered_plan(const Settings& settings, const plan::Plan& discovered) {
+LoadedPlan validate_discovered_plan(const Settings& settings, LoadedPlan loaded) {
+  const auto& discovered = *loaded.plan;
   findings::Findings found;
   for (const auto& node : discovered.nodes) {
     if (plan::is_node_name(node.name)) continue;
@@ -209,7 +235,8 @@ LoadedPlan validate_discovered_plan(const Settings& settings, const plan::Plan& 
   if (plan) {
     for (auto& node : plan->nodes)
       node.line = 0;
-    return {.plan = std::move(plan)};
+    loaded.plan = std::move(plan);
+    return loaded;
   }
 
   for (const auto& problem : problems) {
@@ -219,6 +246,20 @@ LoadedPlan validate_discovered_plan(const Settings& settings, const plan::Plan& 
                             "Save the plan with --save plan.yaml, and fill in the missing parts."));
   }
   return {.exit_code = print_verdict(settings, found, {})};
+}
+
+int report_missing_release(const PlanSource& source) {
+  const auto version = std::ranges::find_if(source.locations, [](const std::string& word) {
+    return word == "latest" || (word.starts_with("2.") && std::ranges::count(word, '.') <= 2);
+  });
+  const bool is_given = version != source.locations.end();
+  output::print_error(fmt::format(
+      "{}, for example:\n  natsctl upgrade --to {} {}",
+      is_given ? "the version must be passed with --to"
+               : "no target version given; use --to, or release.version in a plan",
+      is_given ? *version : "latest",
+      source.is_file() ? base::shell_word(source.locations.front()) : "http://127.0.0.1:8222"));
+  return run::kUsageError;
 }
 
 int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
@@ -257,7 +298,11 @@ bool PlanSource::is_file() const {
   return word.find('/') != std::string::npos || word.ends_with(".yaml") || word.ends_with(".yml");
 }
 
-LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, const fs::path& file) {
+namespace {
+
+LoadedPlan discover_servers(const Settings& settings,
+                            const PlanSource& source,
+                            const fs::path& file) {
   if (source.locations.empty() && platform::is_empty(source.search) &&
       settings.auth.context.empty() && settings.system.context.empty()) {
     output::print_error(
@@ -304,15 +349,19 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   for (const auto& note : discovered->notes)
     output::print_error(note);
   const auto departing = operation_for(source.playbook).departing(source);
+  // A repair must name all missing servers at once.
+  auto missing = discovered->down;
+  std::erase_if(missing, [&](const auto& name) { return discovered->plan.is_member(name); });
   findings::Findings unplanned;
-  for (const auto& name : discovered->down) {
+  for (const auto& name : missing) {
     const auto is_this_server = [&](const auto& peer) { return cluster::is_same_peer(peer, name); };
-    if (!discovered->plan.is_member(name) && std::ranges::none_of(departing, is_this_server))
-      unplanned.push_back(kMemberDown.at(
-          name,
-          "This server is down.",
-          platform::missing_server_remedy(discovered->plan) +
-              " If it is permanently gone, use natsctl repair --remove-peer " + name + "."));
+    if (std::ranges::none_of(departing, is_this_server))
+      unplanned.push_back(
+          kMemberDown.at(name,
+                         "This server is down.",
+                         platform::missing_server_remedy(discovered->plan) +
+                             " If it is permanently gone, use natsctl repair --remove-peer " +
+                             base::join(missing, ",") + "."));
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
@@ -325,7 +374,81 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     discovered->plan.release.binary = release->binary;
   return {.plan = std::move(discovered->plan),
           .comments = std::move(discovered->comments),
-          .down = std::move(discovered->down)};
+          .down = std::move(discovered->down),
+          .is_discovered = true};
+}
+
+// Discovers a plan for `file`, or without one, a validated plan in the state directory.
+LoadedPlan discover_into(const Settings& settings, const PlanSource& source, const fs::path& file) {
+  if (!file.empty()) return discover_servers(settings, source, file);
+  auto loaded = discover_servers(settings, source, settings.state_dir / "clusters/plan.yaml");
+  if (loaded.plan) move_into_own_directory(*loaded.plan);
+  return loaded;
+}
+
+// Returns `source` with the options that are equivalent to the `discover` key.
+PlanSource with_location(PlanSource source, const plan::Discovery& where) {
+  source.locations = where.urls;
+  source.search = {.hosts = where.hosts,
+                   .ssh_config = where.ssh_config,
+                   .sudo = where.sudo,
+                   .containers = where.containers,
+                   .project = where.project,
+                   .podman = where.podman,
+                   .socket = where.socket,
+                   .stateful_set = where.stateful_set,
+                   .kubernetes = {.name_space = where.name_space,
+                                  .context = where.kube_context,
+                                  .kubeconfig = where.kubeconfig}};
+  return source;
+}
+
+// Discovers the nodes of a short plan, whose other keys have been read into `partial`.
+LoadedPlan complete_short_plan(const Settings& settings,
+                               const PlanSource& source,
+                               plan::Plan partial,
+                               const fs::path& file) {
+  const auto& name = source.locations.front();
+  const auto text = base::read_or_empty(name);
+  override_credentials(partial, settings);
+  auto with_credentials = settings;
+  with_credentials.auth = partial.auth;
+  with_credentials.system = partial.system_auth.value_or(plan::Auth());
+
+  auto located =
+      with_location(source, plan::parse_discovery(name, text).value_or(plan::Discovery()));
+  located.to = partial.release.version;
+  located.binary = partial.release.binary;
+  located.image = partial.release.image;
+  located.via.clear();
+  auto loaded = source.recorded ? LoadedPlan{.plan = source.recorded, .is_discovered = true}
+                                : discover_into(with_credentials, located, file);
+  if (loaded.plan && file.empty()) loaded = validate_discovered_plan(settings, std::move(loaded));
+  if (!loaded.plan) return loaded;
+
+  auto release = partial.release.version.empty() ? loaded.plan->release : partial.release;
+  release.mirror = partial.release.mirror;
+  release.via = partial.release.via;
+  loaded.plan->auth = {};
+  base::Problems problems;
+  loaded.plan = plan::complete_plan(name, text, *loaded.plan, problems);
+  print_problems(problems);
+  if (!loaded.plan) return {.exit_code = run::kUsageError};
+  override_credentials(*loaded.plan, settings);
+  loaded.plan->release = std::move(release);
+  if (!file.empty()) loaded.plan->file = file;
+  return loaded;
+}
+
+}  // namespace
+
+LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, const fs::path& file) {
+  if (!source.is_file()) return discover_servers(settings, source, file);
+  auto loaded = read_plan_file(settings, source, NamedFiles::checked);
+  if (!loaded.plan) return loaded;
+  if (loaded.plan->nodes.empty()) return complete_short_plan(settings, source, *loaded.plan, file);
+  output::print_error(source.locations.front() + " already lists the servers");
+  return {.exit_code = run::kUsageError};
 }
 
 int save_plan(const LoadedPlan& loaded) {
@@ -342,11 +465,17 @@ namespace {
 
 LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
   const bool is_saved = !source.save.empty();
-  const auto file =
-      is_saved ? fs::absolute(source.save) : settings.state_dir / "clusters/plan.yaml";
+  const auto file = is_saved ? fs::absolute(source.save) : fs::path();
   const bool is_file = source.is_file();
-  auto loaded =
-      is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
+  auto loaded = is_file ? read_plan_file(settings, source, files) : LoadedPlan();
+  if (is_file && !loaded.plan) return loaded;
+  const bool has_target = is_file ? !loaded.plan->release.version.empty() : source.names_release();
+  if (source.needs_release && !has_target) return {.exit_code = report_missing_release(source)};
+  if (!is_file) {
+    loaded = discover_into(settings, source, file);
+  } else if (loaded.plan->nodes.empty()) {
+    loaded = complete_short_plan(settings, source, *loaded.plan, file);
+  }
   if (!loaded.plan) return loaded;
 
   const auto uses_images = [](const plan::Node& node) {
@@ -365,7 +494,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
 
-  auto playbook = is_file || source.names_release() ? loaded.plan->policy.playbook : "restart";
+  auto playbook = has_target ? loaded.plan->policy.playbook : "restart";
   if (!source.playbook.empty())
     playbook = plan::resolve_playbook(source.playbook, fs::absolute("."));
   if (is_saved) {
@@ -375,14 +504,11 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     auto saved = read_plan_file(settings, {.locations = {source.save}}, files);
     if (!saved.plan) return saved;
     loaded.plan = std::move(saved.plan);
+    loaded.is_discovered = false;
   }
   loaded.plan->policy.playbook = playbook;
 
-  if (is_file || is_saved) return loaded;
-  move_into_own_directory(*loaded.plan);
-  auto valid = validate_discovered_plan(settings, *loaded.plan);
-  valid.down = std::move(loaded.down);
-  return valid;
+  return is_file || is_saved ? loaded : validate_discovered_plan(settings, std::move(loaded));
 }
 
 }  // namespace
@@ -392,6 +518,13 @@ LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFi
   auto loaded = load_whole_plan(settings, source, files);
   const int exit_code = loaded.plan ? select_members(*loaded.plan, source.only) : run::kSuccess;
   return exit_code == run::kSuccess ? loaded : LoadedPlan{.exit_code = exit_code};
+}
+
+void override_credentials(plan::Plan& plan, const Settings& settings) {
+  override_auth(plan.auth, settings.auth);
+  if (settings.system.empty()) return;
+  if (!plan.system_auth) plan.system_auth.emplace();
+  override_auth(*plan.system_auth, settings.system);
 }
 
 void print_problems(const base::Problems& problems) {

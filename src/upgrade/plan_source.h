@@ -18,6 +18,8 @@
 
 // Loads the plan that every cluster command works on. The operator passes either a plan file or the
 // location of the servers, in which case natsctl discovers the plan as `natsctl discover` would.
+// A short plan file has the location instead of the nodes, and its other keys apply to the
+// discovered plan.
 namespace upgrade {
 
 // The arguments shared by all cluster commands. An empty string means that the option was not
@@ -50,6 +52,8 @@ struct PlanSource {
   discover::Purpose purpose = discover::Purpose::change;
   std::vector<std::string> backed_up = {};  // the nodes whose files a rollback restores
   std::optional<plan::Plan> of_run = {};    // plan of the run to undo; bypasses plan loading
+  std::optional<plan::Plan> recorded = {};  // replaces the discovery of a short plan
+  bool needs_release = false;               // a missing target version is an error
 
   bool is_file() const;
 
@@ -61,6 +65,7 @@ struct LoadedPlan {
   int exit_code = run::kSuccess;
   std::map<std::string, std::string> comments = {};  // discovery comments, for write_plan()
   std::vector<std::string> down = {};  // servers that were down; the plan may omit them
+  bool is_discovered = false;          // the nodes do not come from a file
 };
 
 // Whether the files referenced by a plan must exist on this host.
@@ -68,15 +73,16 @@ enum class NamedFiles { checked, unchecked };
 
 // Reads the plan file or discovers a plan from the running cluster, validates the plan, and saves
 // it if `source.save` is set. A discovered plan that is not saved is assigned a path in the state
-// directory, where execute_run() later writes it. If no target release is given, a discovered plan
-// restarts the servers on their current version. A saved plan is valid for any later command, so it
-// does not include the playbook that this command implies.
+// directory, where execute_run() later writes it. If no target release is given, the plan
+// restarts the servers on their current version. Only discovery can tell that version, so it stays
+// empty for a file that lists the nodes. A saved plan is valid for any later command, so it does not
+// include the playbook that this command implies.
 LoadedPlan load_plan(const Settings& settings,
                      const PlanSource& source,
                      NamedFiles files = NamedFiles::checked);
 
 // Builds a plan by inspecting the running cluster. Sets the plan's path to `file`, but does not
-// write the file. The plan may be incomplete.
+// write the file. The plan may be incomplete. `source` may name a short plan.
 LoadedPlan discover_plan(const Settings& settings,
                          const PlanSource& source,
                          const plan::fs::path& file);
@@ -84,6 +90,10 @@ LoadedPlan discover_plan(const Settings& settings,
 // Writes the plan to its file, and refuses to overwrite an existing file. Prints any error and
 // returns the exit code.
 int save_plan(const LoadedPlan& loaded);
+
+// Applies the credentials of the command line. An authentication method replaces the plan's method;
+// the two are never combined.
+void override_credentials(plan::Plan& plan, const Settings& settings);
 
 void print_problems(const base::Problems& problems);
 

@@ -65,6 +65,8 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
     text += row(std::exchange(word, ""), line);
 
   const auto& reviewed = rules::built_in_rules().reviewed;
+  if (!advice.recommended && advice.series == nullptr)
+    return text + row("upgrade", "Unknown. Update natsctl to get a recommendation.");
   if (!advice.recommended)
     return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");
   return text +

@@ -13,7 +13,6 @@
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "config/authentication_cost.h"
-#include "config/config_files.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
 #include "gates/unhealthy_assets.h"
@@ -217,41 +216,15 @@ int review_unmonitored(Session& session) {
   return print_verdict(session.settings, found, session.plan.policy.accept);
 }
 
-// Returns whether the Pod is outdated only in its config, and the server has reloaded that config.
-// Requires the config digest (2.11+).
-bool has_reloaded(const Session& session, const std::string& name, base::Time deadline) {
-  using enum platform::Deployment::ConfigUpdate;
-  auto& executor = *session.executors.at(name);
-  const auto update = executor.pending_config_update();
-  const auto varz = [&] {
-    return session.poller->fetch(cluster::Freshness::health(name))
-        .nodes.at(name)
-        .varz.value_or(nats::Varz());
-  };
-  if (update == none || !varz().config_digest) return false;
-  const auto wanted = config::digest_of_file({*session.plan.find(name), varz(), executor});
-  if (!wanted || wanted->empty()) return false;
-
-  const auto timeout = update == by_reloader
-                           ? std::max<base::nanoseconds>(deadline - session.clock->now(), {})
-                           : base::nanoseconds();
-  const auto is_loaded =
-      base::wait_until({"waiting for " + name + " to reload its config", timeout},
-                       [&] { return varz().config_digest == *wanted; });
-  return is_loaded && *is_loaded;
-}
-
 // Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod
 // template has not changed since.
 void mark_up_to_date_pods(const Session& session, plan::ClusterView& view) {
-  const auto reload_deadline = session.clock->now() + std::chrono::seconds(20);
   for (auto& [name, node] : view.nodes) {
     if (!node.has_template || !session.plan.is_member(name)) continue;
     const auto facts = session.executors.at(name)->facts();
     if (!facts) continue;
     node.machine = facts->machine;
-    if (facts->is_outdated &&
-        !(session.source.only_outdated && has_reloaded(session, name, reload_deadline))) {
+    if (facts->is_outdated) {
       view.left_over.restarted.erase(name);
     } else if (session.source.only_outdated) {
       view.left_over.restarted.insert(name);
@@ -593,7 +566,8 @@ int show_plan(const Settings& settings, const PlanSource& source) {
       json.set("findings", output::findings_json(review.findings, plan.policy.accept));
       output::print_line(json.dump_pretty());
     }
-    return review.has_error() ? run::kRefused : run::kSuccess;
+    return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
+                                                                           : run::kRefused;
   });
 }
 

@@ -98,8 +98,7 @@ int confirm(Session& session, const Confirmation& confirmation);
 int check_plan(const Settings& settings, const PlanSource& source);
 
 // Implements `natsctl upgrade --dry-run`: prints the planned upgrade and the preflight findings
-// without changing the cluster. Returns the exit code, which is nonzero if the checks found errors,
-// but zero if they found only risks.
+// without changing the cluster. Returns the exit code, which is the same as that of `natsctl check`.
 int show_plan(const Settings& settings, const PlanSource& source);
 
 // Tells an interactive user that natsctl is checking the cluster, which may take a while.

@@ -22,16 +22,17 @@ namespace upgrade {
 
 namespace {
 
-// The commands for the temporary node and for streams need a plan file.
+// The commands for the temporary node and for streams need a plan file that lists the nodes. Discovery
+// would repeat for each command, and fail while a server is down.
 constexpr const char* kSavedPlan = "natsctl-plan.yaml";
 
 std::string command_that_saves_plan(const Settings& settings) {
   auto arguments = settings.arguments;
-  if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end()) {
-    *command = "upgrade";
-    arguments.insert(command + 1, "--dry-run");
-  }
-  arguments.insert(arguments.end(), {"--save", kSavedPlan});
+  if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end())
+    *command = "discover";
+  for (auto at = arguments.begin(); at != arguments.end();)
+    at = *at == "--playbook" || *at == "--keep-online" ? arguments.erase(at, at + 2) : at + 1;
+  arguments.insert(arguments.end(), {"--out", kSavedPlan});
   return run::command_line(settings.state_dir_option(), arguments);
 }
 
@@ -159,7 +160,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   auto session = opened->with(review.plan);
   if (!session.complete_releases()) return run::kRefused;
   auto plan = session.plan;
-  if (!session.has_plan_file) plan.file = kSavedPlan;
+  if (session.is_discovered) plan.file = kSavedPlan;
 
   const auto& steps = review.preview.steps;
   actions::Manual manual{.plan = plan,
@@ -190,7 +191,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
     return !playbook::is_access_only(step) && std::ranges::any_of(commands(step), has_file);
   };
   const bool saves_plan =
-      !session.has_plan_file && (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
+      session.is_discovered && (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
 
   output::print(
       playbook::to_runbook({.plan = plan,

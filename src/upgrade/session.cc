@@ -3,6 +3,9 @@
 
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
+#include "nats/version.h"
+#include "net/dialer.h"
+#include "net/port_check.h"
 #include "output/console.h"
 #include "platform/platform.h"
 #include "platform/required_tools.h"
@@ -16,34 +19,52 @@ namespace upgrade {
 
 namespace {
 
-// Command-line options override the plan. An authentication method replaces the plan's method; the
-// two are never combined.
-void override_auth(plan::Auth& auth, const plan::Auth& options) {
-  const bool logs_in = !options.context.empty() || !options.user.empty() ||
-                       !options.creds.empty() || !options.nkey.empty();
-  if (logs_in) {
-    auto tls = auth;
-    auth = options;
-    auth.ca = tls.ca;
-    auth.cert = tls.cert;
-    auth.key = tls.key;
-    auth.tls_name = tls.tls_name;
+// Returns the versions that the members run. Only the client port of an unmonitored server tells.
+std::multiset<nats::Version> running_versions(Session& session) {
+  constexpr auto kInfoTimeout = std::chrono::seconds(2);
+  const auto view = session.view();
+  std::multiset<nats::Version> versions;
+  for (const auto& node : session.plan.nodes) {
+    auto text = view.nodes.at(node.name).version;
+    if (text.empty() && !node.monitor) {
+      if (const auto info = net::fetch_server_info(net::client_address(node), kInfoTimeout))
+        text = info->version;
+    }
+    if (const auto version = nats::Version::parse(text)) versions.insert(*version);
   }
-  if (!options.tls_name.empty()) auth.tls_name = options.tls_name;
-  if (!options.ca.empty()) auth.ca = options.ca;
-  if (!options.cert.empty()) auth.cert = options.cert;
-  if (!options.key.empty()) auth.key = options.key;
+  return versions;
+}
+
+// Sets the plan's release to the running one if the plan names none. A restart or reload does the
+// same with a plan that was written for an earlier or later upgrade.
+void keep_running_release(Session& session) {
+  auto& plan = session.plan;
+  const auto& source = session.source;
+  const auto planned = nats::Version::parse(plan.release.version);
+  const bool is_reload = plan.policy.playbook == playbook::kReload;
+  const bool is_restart =
+      source.playbook == "restart" && source.is_file() && !source.names_release();
+  if (planned && !is_reload && !is_restart) return;
+
+  const auto running = running_versions(session);
+  if (running.empty()) return;
+  const auto& newest = *running.rbegin();
+  if (planned) {
+    // The operator may expect a restart with a Pod template, or with --playbook, to install it.
+    const bool is_target = is_restart && *planned > newest &&
+                           (source.saves_playbook ||
+                            platform::traits_of(plan.nodes.front().executor).starts_from_template);
+    if (*planned == newest || running.count(newest) < plan.nodes.size() || is_target) return;
+  }
+  plan.release = {
+      .version = newest.text(), .binary = {}, .sha256 = {}, .mirror = plan.release.mirror};
 }
 
 }  // namespace
 
 Session::Session(const Settings& options, plan::Plan initial_plan)
     : settings(options), clock(&base::current_clock()), plan(std::move(initial_plan)) {
-  override_auth(plan.auth, settings.auth);
-  if (!settings.system.empty()) {
-    if (!plan.system_auth) plan.system_auth.emplace();
-    override_auth(*plan.system_auth, settings.system);
-  }
+  override_credentials(plan, settings);
   plan.policy.accept.add_all(settings.accept.entries);
 
   const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
@@ -77,7 +98,7 @@ plan::ClusterView Session::view() {
 
 bool Session::complete_releases() {
   const auto found =
-      release::complete_releases(plan, poller->cached(), executors, download_options());
+      release::complete_releases(plan, poller->fetch(), executors, download_options());
   for (const auto& finding : found)
     output::print_error(findings::to_line(finding));
   return found.empty();
@@ -106,7 +127,15 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   session->found_down = std::move(loaded.down);
   session->source = source;
   session->has_plan_file = source.is_file() || !source.save.empty() || source.of_run;
-  return {.session = std::move(session)};
+  session->is_discovered = loaded.is_discovered;
+  if (needs == Needs::monitoring) return {.session = std::move(session)};
+
+  keep_running_release(*session);
+  if (!session->plan.release.version.empty()) return {.session = std::move(session)};
+  return {.exit_code = output::fail(settings.output,
+                                    run::Reason::not_ready,
+                                    "no server responds, and the plan has no release.version; "
+                                    "start the servers, or set the version")};
 }
 
 bool has_required_tools(const plan::Plan& plan) {

@@ -36,6 +36,7 @@ class Session {
   std::shared_ptr<cluster::Poller> poller;              // polls all nodes
   PlanSource source;                    // command-line options; empty for an existing run
   bool has_plan_file = true;            // false for a discovered plan that was not saved
+  bool is_discovered = false;           // the nodes do not come from a file
   bool is_for_runbook = false;          // an operator performs the steps, at an unknown pace
   std::vector<std::string> found_down;  // servers that were down during discovery
   std::set<std::string> cured;  // servers that the command has restarted in runs of their own
@@ -67,6 +68,8 @@ struct OpenedSession {
 // may require ssh or kubectl on this host, or only `monitoring`.
 enum class Needs { executors, monitoring };
 
+// Loads the plan and connects to its cluster. With Needs::executors, the plan always has a version:
+// that of the running servers, unless the command changes it.
 OpenedSession open_session(const Settings& settings,
                            const PlanSource& source,
                            Needs needs = Needs::executors);

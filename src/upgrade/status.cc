@@ -15,6 +15,7 @@
 #include "output/findings_text.h"
 #include "output/jetstream_line.h"
 #include "output/line_printer.h"
+#include "output/overview.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/forecast.h"
@@ -234,9 +235,11 @@ int print_status(Session session, LiveRun& live_run) {
                                                                inspections),
                                          terminal))
       output::print_line(line);
-    if (const auto line = output::jetstream_line(snapshot); !line.empty())
-      output::print(output::wrap(line, terminal.width));
-    if (!controller.empty()) output::print(output::wrap(controller, terminal.width));
+    for (const auto& line : {output::describe_unnamed_servers(session.plan, snapshot),
+                             output::jetstream_line(snapshot),
+                             controller}) {
+      if (!line.empty()) output::print(output::wrap(line, terminal.width));
+    }
     output::print(describe_problems(wait, servers, snapshot, inspections, terminal.width));
     if (const auto text = describe_unfinished_run(unfinished); !text.empty() && wait.empty())
       output::print(output::wrap(text, terminal.width));

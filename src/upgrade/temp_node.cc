@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/temp_node.h"
 
+#include "base/units.h"
 #include "output/console.h"
 #include "plan/temp_node.h"
-#include "playbook/temp_node_choice.h"
+#include "run/recovery_options.h"
 #include "upgrade/execute_run.h"
 
 #include <algorithm>
@@ -49,12 +50,21 @@ playbook::Steps addition_steps(const plan::Plan& plan) {
   return steps;
 }
 
-// Returns whether an upgrade, and therefore a runbook, would add the temporary node only to access
-// streams.
-bool is_for_streams(Session& session) {
-  const auto view = session.view();
-  return playbook::only_gives_access(session.plan, view, /*may_take_clients=*/true) &&
-         std::ranges::any_of(view.nodes, [](const auto& node) { return node.second.jetstream; });
+std::string describe_temp_node(const Session& session, bool is_access_only) {
+  const auto& temp = *session.plan.temp_node;
+  const auto& spec = temp.node.executor;
+  auto arguments = session.settings.arguments;
+  std::erase(arguments, "--access-only");
+  std::ranges::replace(arguments, std::string("add-temp-node"), std::string("remove-temp-node"));
+  return fmt::format(
+      "\naddress   nats://{}{}\nrole      {}\nlifetime  {}; the node then shuts itself "
+      "down\nremove    {}\n",
+      temp.node.client.text(),
+      spec.is_local_to_remote_host(temp.node.client) ? " on " + spec.host_name() : "",
+      is_access_only ? "accepts no clients; only gives natsctl access to every account"
+                     : "accepts clients like any other server, but stores no streams",
+      base::format_duration(temp.ttl),
+      run::command_line(session.settings.state_dir_option(), arguments));
 }
 
 }  // namespace
@@ -72,18 +82,34 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   }
   if (add && !session->complete_releases()) return run::kRefused;
 
+  const auto& node = plan.temp_node->node;
+  const auto running = session->view().nodes[node.name];
+  if (add && running.reachable && running.access_only && !options.access_only) {
+    output::print_error(
+        node.name +
+        " is already running, but accepts no clients; run natsctl remove-temp-node first");
+    return run::kRefused;
+  }
+  const bool is_access_only = running.reachable ? running.access_only : options.access_only;
+
   NewRun new_run;
   new_run.playbook = add ? "add-temp-node" : "remove-temp-node";
   new_run.command = new_run.playbook;
-  new_run.verified =
-      fmt::format("{} {}", plan.temp_node->node.name, add ? "joined the cluster" : "removed");
   if (add) {
     new_run.steps = addition_steps(plan);
-    if (is_for_streams(*session)) new_run.steps.list = {with_access_node(plan, {}).list.front()};
+    if (is_access_only) playbook::make_access_only(new_run.steps.list.front());
+    new_run.verified = node.name + " joined the cluster";
   } else {
+    // Even without a process, the step removes a leftover config, which contains passwords.
     new_run.steps.list = {removal_step(plan)};
+    const auto facts = session->executors.at(node.name)->facts();
+    new_run.verified =
+        facts && !facts->running ? "no temporary node was running" : node.name + " removed";
   }
-  return execute_run(*session, new_run, options.run_options).exit_code();
+  const int exit_code = execute_run(*session, new_run, options.run_options).exit_code();
+  if (add && exit_code == run::kSuccess && settings.output == output::Output::text)
+    output::print(describe_temp_node(*session, is_access_only));
+  return exit_code;
 }
 
 playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps) {

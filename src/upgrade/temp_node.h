@@ -16,9 +16,11 @@ namespace upgrade {
 struct TempNodeOptions {
   PlanSource source;
   RunOptions run_options;
+  bool access_only = false;  // the node accepts only natsctl's connections
 };
 
-// Adds or removes the temporary node in a separate run. Returns the exit code.
+// Adds or removes the temporary node in a separate run. After adding it, prints its address, role
+// and lifetime, and the command that removes it. Returns the exit code.
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add);
 
 // Returns `steps`, preceded by a step that adds a temporary node and followed by a step that

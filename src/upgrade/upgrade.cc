@@ -98,14 +98,23 @@ std::optional<plan::Release> final_target_release(const ReleasePath& path) {
 // Returns whether to retry without the temporary node, which is best effort (I29). A firewall or
 // the scheduler may keep it from joining, which no check can predict. Returns false if the cluster
 // rejected the node, because it may also reject restarted members.
-bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary) {
-  const auto state = run::fold(summary.events);
+bool has_failed_for_temp_node(const plan::Plan& plan, const run::RunState& state) {
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
   if (base::contains(state.open_risks, actions::kTempNodeRejected.id)) return false;
   return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
-         summary.reason == run::Reason::not_ready && !summary.is_asked_to_stop && plan.temp_node &&
+         state.reason == run::Reason::not_ready && plan.temp_node &&
          plan.temp_node->use == plan::TempNode::Use::automatic &&
          !plan::is_watched_through_temp_node(plan);
+}
+
+// Returns the platform's advice if the temporary node started, and then waited for routes in vain.
+std::string find_network_advice(const Session& session, const RunSummary& summary) {
+  const auto& name = session.plan.temp_node->node.name;
+  const bool has_waited = std::ranges::any_of(summary.events, [&](const run::Event& event) {
+    const auto* waiting = event.as<run::StepWaiting>();
+    return event.node == name && waiting != nullptr && !waiting->conditions.empty();
+  });
+  return has_waited ? session.executors.at(name)->network_advice() : "";
 }
 
 findings::Findings suspect_edited_config(const Review& review) {
@@ -163,6 +172,7 @@ struct Consent {
   Rehearse rehearse = nullptr;
   bool must_rehearse = false;
   findings::Findings of_last_attempt = {};  // findings that the checks cannot reproduce
+  std::string network_advice = {};          // why the temporary node may have failed to join
 };
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
@@ -273,6 +283,11 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
     // Plan and check.
     auto review = review_cluster(session, *playbook, unfinished);
     findings::append(review.findings, check_deadline(review, options));
+    // Nothing blocked the attempt with the temporary node.
+    for (auto& finding : review.findings) {
+      if (!consent.network_advice.empty() && findings::blocks(finding, review.plan.policy.accept))
+        finding.remedy = consent.network_advice;
+    }
     findings::append(review.findings, consent.of_last_attempt);
     if (const auto exit_code = end_without_question(session, review)) return *exit_code;
     const auto reviewed_at = session.clock->now();
@@ -288,13 +303,20 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
 
     // Run.
     options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
-    auto summary = proxy.after(execute_after_previous(hop, make_new_run(review), options));
-    if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
+    auto attempt = options;
+    attempt.will_retry = [&](const auto& state) {
+      return has_failed_for_temp_node(hop.plan, state);
+    };
+    auto summary = proxy.after(execute_after_previous(hop, make_new_run(review), attempt));
+    if (summary.is_asked_to_stop || !attempt.will_retry(run::fold(summary.events))) return summary;
 
-    output::print_error("continuing without the temporary node");
+    const auto advice = find_network_advice(session, summary);
+    output::print_error("continuing without the temporary node" +
+                        (advice.empty() ? "" : ". " + advice));
     temp_node->use = plan::TempNode::Use::never;
     session.poller->remove(temp_node->node.name);
-    consent = {.yes = consent.yes, .of_last_attempt = suspect_edited_config(review)};
+    consent = {.yes = consent.yes, .network_advice = advice};
+    if (advice.empty()) consent.of_last_attempt = suspect_edited_config(review);
   }
 }
 

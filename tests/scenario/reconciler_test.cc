@@ -56,12 +56,34 @@ struct ManagedSet {
 
   Json stateful_set() const {
     return *Json::parse(fmt::format(
-        R"({{"metadata":{{"name":"nats","namespace":"default","annotations":{}}},"status":{{"updateRevision":"{}"}},
-             "spec":{{"replicas":3,"updateStrategy":{{"type":"OnDelete"}},"selector":{{"matchLabels":{{"app":"nats"}}}},
-                      "template":{{"spec":{{"containers":[{{"name":"nats","image":"nats:{}"}}]}}}}}}}})",
+        R"({{"metadata":{{"name":"nats","namespace":"default","annotations":{},"generation":{},
+                         "labels":{{"natsctl/controller":"{}"}}}},"status":{{"updateRevision":"{}","observedGeneration":9}},
+             "spec":{{"replicas":3,"updateStrategy":{{"type":"{}"}},"selector":{{"matchLabels":{{"app":"nats"}}}},
+                      "template":{}}}}})",
         annotations.dump(),
+        generation,
+        has_label,
         revision,
-        revision));
+        strategy,
+        pod_template(revision).dump()));
+  }
+
+  // Revisions such as "2.14.4" and "2.14.4-b" differ only in their config.
+  Json pod_template(const std::string& name) const {
+    return *Json::parse(fmt::format(
+        R"({{"metadata":{{"annotations":{{"checksum/config":"{}"}}}},
+             "spec":{{"containers":[{{"name":"nats","image":"nats:{}","volumeMounts":[{{"name":"tls"}}]}},{{"name":"{}"}}],
+                      "volumes":[{{"name":"tls","secret":{{"secretName":"tls"}}}}]}}}})",
+        name,
+        name.substr(0, name.find('-')),
+        sidecar));
+  }
+
+  Json secret() const {
+    return *Json::parse(fmt::format(
+        R"({{"metadata":{{"resourceVersion":"{0}",
+                         "managedFields":[{{"time":"2026-01-0{0}T00:00:00Z","fieldsV1":{{"f:data":{{}}}}}}]}}}})",
+        secret_version));
   }
 
   Json pod(std::size_t ordinal) const {
@@ -69,6 +91,7 @@ struct ManagedSet {
     const bool is_pending = ordinal == 2 && !pending_status.empty();
     auto object = *Json::parse(fmt::format(
         R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
+                         "creationTimestamp":"2026-01-01T12:00:00Z",
                          "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
              "status":{{"conditions":[{{"type":"Ready","status":"{3}"}}],
                         "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
@@ -76,6 +99,7 @@ struct ManagedSet {
         is_slow || is_pending ? revision : revision_of_pods,
         uids.at(ordinal),
         is_slow ? "False" : "True"));
+    object.set("spec", pod_template(revision_of_pods)["spec"]);
     if (is_pending) object.set("status", *Json::parse(pending_status));
     return object;
   }
@@ -138,9 +162,18 @@ struct ManagedSet {
     const auto body = request.body.empty() ? Json() : *Json::parse(request.body);
     if (request.method == "DELETE") deleted.insert(path.substr(path.rfind('/') + 1));
     if (path.ends_with("/pods")) return Json::object({{"items", list_pods(request.path)}});
+    if (path.ends_with("/pods/nats-2") && body.find("metadata"))  // the last Pod to be relabeled
+      revision_of_pods = body["metadata"]["labels"]["controller-revision-hash"].text();
     if (path.ends_with("/pods/nats-2")) return pod(2);
+    if (path == "/version") return Json::object({{"minor", "34"}});
+    if (path.ends_with("/secrets/tls")) return secret();
+    if (path.find("/controllerrevisions/") != std::string::npos) {
+      const auto spec =
+          Json::object({{"template", pod_template(path.substr(path.rfind('/') + 1))}});
+      return Json::object({{"data", Json::object({{"spec", spec}})}});
+    }
     if (path.ends_with("/statefulsets"))
-      return Json::object({{"items", Json::Array(has_label ? 1 : 0, stateful_set())}});
+      return Json::object({{"items", Json::Array(1, stateful_set())}});
     if (path.starts_with("/api/v1/nodes"))
       return Json::object({{"spec", Json::object({{"unschedulable", is_cordoned}})}});
     if (path.find("/leases") != std::string::npos) return body.is_null() ? lease : lease = body;
@@ -180,6 +213,12 @@ struct ManagedSet {
   std::string revision = "2.14.4";
   std::string revision_of_pods = revision;
   bool has_label = true;
+  int generation = 1;
+  std::string strategy = "OnDelete";
+  std::string sidecar = "metrics";
+  int secret_version = 1;                                  // later versions are newer than the Pods
+  std::vector<cluster::Diagnosis> servers = {{"nats-0"}};  // the result of `natsctl status`
+  std::deque<ScriptedRun> health_checks;
   bool is_cordoned = false;
   std::vector<std::string> uids = {"uid-0", "uid-1", "uid-2"};
   std::string recovering_uid;  // of an updated Pod that is running but not ready
@@ -196,16 +235,138 @@ struct ManagedSet {
   platform::Kubectl kubectl{plan::ExecutorSpec()};
   controller::Evictions evictions{10min};
   controller::Reconciler reconciler{
-      kubectl, evictions, {{}, "/nonexistent", {}, [this](std::vector<std::string> arguments) {
-                             runs.push_back({std::move(arguments)});
-                             return std::unique_ptr<controller::ChildRun>(
-                                 std::make_unique<ScriptedChild>(runs.back()));
-                           }}};
+      kubectl,
+      evictions,
+      {{}, "/nonexistent", {}, [this](std::vector<std::string> arguments) {
+         auto& list = arguments.front() == "status" ? health_checks : runs;
+         list.push_back({std::move(arguments), {.servers = servers}, &list == &health_checks});
+         return std::unique_ptr<controller::ChildRun>(std::make_unique<ScriptedChild>(list.back()));
+       }}};
 };
 
 }  // namespace
 
 TEST_SUITE("reconciler") {
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a new config or certificate is reloaded once") {
+    SUBCASE("config") {
+      revision += "-b";
+    }
+    SUBCASE("certificate") {
+      secret_version = 2;
+    }
+    step(3s);
+    CHECK(runs.at(0).has("reload"));
+    CHECK(state() == "RollingOut");
+    CHECK(revision_of_pods == "2.14.4");
+    end_run(run::Reason::succeeded);
+    step(1h);
+    CHECK(state() == "Current");
+    CHECK(runs.size() == 1);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a config that needs a restart gets one") {
+    change_template("2.14.4-b");
+    CHECK_FALSE(runs.at(0).has("--accept=restart-required"));
+    end_run(run::Reason::step_failed, {"restart-required"});
+    CHECK(runs.at(1).has("--accept=restart-required"));
+    CHECK(state() == "RollingOut");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: newer files end a reload, and a failure of older ones") {
+    secret_version = 2;
+    step(3s);
+    secret_version = 3;
+    step(3s);
+    CHECK(runs.at(0).is_reaped);
+    end_run(run::Reason::step_failed);
+    step(1h);
+    CHECK(state() == "Failed");
+    secret_version = 4;
+    step(3s);
+    CHECK(runs.size() == 3);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a refused config that the reloader applies stays failed") {
+    sidecar = "reloader";
+    step();
+    CHECK(reports("Disable the reloader"));
+    change_template("2.14.4-b");
+    end_run(run::Reason::findings, {"config-change"});
+    step(1h);
+    CHECK(state() == "Failed");
+    CHECK(runs.size() == 1);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a revert is not Current until the servers have recovered") {
+    change_template();
+    servers = {{"nats-0", cluster::Health::unhealthy, "nats-0 fails /healthz"}};
+    revision = revision_of_pods;
+    step();
+    CHECK(state() == "Waiting");
+    step(10s);
+    CHECK(state() == "Unhealthy");
+    CHECK(reports("nats-0 fails /healthz"));
+    servers = {{"nats-0"}};
+    step(1min);
+    CHECK(state() == "Current");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: only a lasting fault of its own servers is Unhealthy") {
+    std::string expected = "Waiting";
+    SUBCASE("catching up") {
+      servers = {{"nats-0", cluster::Health::catching_up}};
+    }
+    SUBCASE("a slow response") {
+      servers = {{"nats-0", cluster::Health::not_responding}};
+    }
+    SUBCASE("no result") {
+      servers.clear();
+    }
+    SUBCASE("a server of another cluster") {
+      servers.push_back({"hub-0", cluster::Health::down});
+      expected = "Current";
+    }
+    SUBCASE("an election") {
+      servers = {{"nats-0", cluster::Health::unhealthy}};
+      step(1min);
+      servers = {{"nats-0"}};
+      expected = "Current";
+    }
+    step(1min);
+    step(10s);
+    CHECK(state() == expected);
+    CHECK_FALSE(base::contains(events, "Unhealthy"));
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a new generation is Current only after a health check") {
+    step();
+    CHECK(health_checks.size() == 1);
+    generation = 2;
+    step();
+    CHECK(health_checks.size() == 2);
+    CHECK(annotations["natsctl/observed-generation"].text() == "2");
+    generation = 10;  // Kubernetes has not computed its revision yet
+    step();
+    CHECK(annotations["natsctl/observed-generation"].text() == "2");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: leaving removes the status, or warns about OnDelete") {
+    has_label = false;
+    controller::Reconciler restarted(kubectl, evictions, {});
+    REQUIRE((restarted.step() && restarted.step()));
+    CHECK(state() == "Waiting");
+    CHECK(std::ranges::count(events, "LabelRemoved") == 1);
+    strategy = "RollingUpdate";
+    step();
+    for (const auto& [key, value] : annotations.fields())
+      CHECK_MESSAGE(value.is_null(), key);
+  }
+
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: one run rolls out a new template") {
     CHECK(runs.empty());
     change_template();
@@ -484,7 +645,9 @@ TEST_SUITE("reconciler") {
       ManagedSet,
       "reconciler: an unprepared disruption is reported once, even after a leader change") {
     uids[1] = "next";
-    controller::Reconciler next(kubectl, evictions, {});
+    controller::Reconciler next(kubectl, evictions, {.start_run = [](const auto&) {
+                                  return base::Error(base::ErrorCode::io, "no process");
+                                }});
     REQUIRE((next.step() && next.step()));
     CHECK(events.back() == "UnpreparedDisruption");
     CHECK(next.unprepared().at("nats") == 1);

@@ -35,13 +35,21 @@ inline std::vector<RunbookSection> sections_of(const std::string& runbook) {
   return sections;
 }
 
-// Returns a script for `bash -e` with all steps but those of going back.
+inline constexpr const char* kRecoveryHeading = "Roll back a failed server";
+
+inline std::string script_of(const RunbookSection& section) {
+  auto script = section.selections.empty() ? section.commands : "";
+  for (const auto& selection : section.selections)
+    script += selection + "\n" + section.commands;
+  return script;
+}
+
+// Returns a script for `bash -e` with all steps before those of a rollback.
 inline std::string script_of_upgrade(const std::string& runbook) {
   std::string script;
   for (const auto& section : sections_of(runbook)) {
-    if (section.selections.empty() && section.heading != "Rolling back") script += section.commands;
-    for (const auto& selection : section.selections)
-      script += selection + "\n" + section.commands;
+    if (section.heading == kRecoveryHeading) break;
+    script += script_of(section);
   }
   return script;
 }
@@ -50,8 +58,22 @@ inline std::string script_of_setup(const std::string& runbook) {
   return sections_of(runbook).at(1).commands;
 }
 
+// Returns the script that rolls back one server, in a new shell.
 inline std::string script_of_going_back(const std::string& runbook, const std::string& server) {
-  return script_of_setup(runbook) + "use " + server + "\n" + sections_of(runbook).back().commands;
+  auto script = script_of_setup(runbook) + "use " + server + "\n";
+  for (const auto& section : sections_of(runbook)) {
+    if (section.heading == kRecoveryHeading) script += section.commands;
+  }
+  return script;
+}
+
+// Returns the script that undoes the whole upgrade, in a new shell.
+inline std::string script_of_undo(const std::string& runbook) {
+  auto script = script_of_setup(runbook);
+  for (const auto& section : sections_of(runbook)) {
+    if (section.heading.starts_with("Undo")) script += script_of(section);
+  }
+  return script;
 }
 
 }  // namespace support

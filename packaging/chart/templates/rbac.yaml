@@ -11,10 +11,10 @@ rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ include "natsctl.fullname" . }}], verbs: [get, update] }
 - { apiGroups: [""], resources: [events], verbs: [create] }
-# Delete NATS Pods, relabel Pods that have reloaded their config, and create trial Pods and the temporary node.
+# Delete NATS Pods, update the metadata of Pods that reload their config, and create trial Pods and the temporary node.
 - { apiGroups: [""], resources: [pods], verbs: [get, list, create, patch, delete] }
 - { apiGroups: [""], resources: [pods/log], verbs: [get] }
-# Signal servers, and connect to the temporary node before its DNS name resolves.
+# Signal servers, read their mounted files, and connect to the temporary node before its DNS name resolves.
 - { apiGroups: [""], resources: [pods/exec, pods/portforward], verbs: [create] }
 # Read the servers' configs, and write the temporary node's config.
 - { apiGroups: [""], resources: [configmaps], verbs: [get] }

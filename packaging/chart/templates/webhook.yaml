@@ -28,12 +28,13 @@ kind: Secret
 type: kubernetes.io/tls
 data: {{ toJson $tls }}
 {{- end }}
+{{- range $kind := list "Validating" "Mutating" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingWebhookConfiguration
-{{ include "natsctl.clusterMetadata" . }}
+kind: {{ $kind }}WebhookConfiguration
+{{ include "natsctl.clusterMetadata" $ }}
   {{- if not $ca }}
-  annotations: { cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }} }
+  annotations: { cert-manager.io/inject-ca-from: {{ $.Release.Namespace }}/{{ $name }} }
   {{- end }}
 webhooks:
 - name: controller.natsctl.internal
@@ -42,17 +43,31 @@ webhooks:
   sideEffects: NoneOnDryRun
   timeoutSeconds: 10
   clientConfig:
-    service: { name: {{ $name }}, namespace: {{ quote .Release.Namespace }}, port: 443 }
+    service: { name: {{ $name }}, namespace: {{ quote $.Release.Namespace }}, port: 443 }
     {{- with $ca }}
     caBundle: {{ . }}
     {{- end }}
-  namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .Release.Namespace }} } }
+  namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote $.Release.Namespace }} } }
+  {{- $hasConditions := semverCompare ">=1.28.0-0" $.Capabilities.KubeVersion.Version }}
+  {{- if eq $kind "Validating" }}
   rules:
   - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
   - { operations: [UPDATE], apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale] }
-  {{- if semverCompare ">=1.28.0-0" .Capabilities.KubeVersion.Version }}
+  {{- if $hasConditions }}
   matchConditions:
   - name: eviction-or-scale
     expression: request.kind.kind != 'StatefulSet' || object.spec.replicas < oldObject.spec.replicas
   {{- end }}
+  {{- else }}
+  # Removes the default rollingUpdate field, which keeps server-side apply from setting OnDelete.
+  objectSelector: { matchLabels: { natsctl/controller: "true" } }
+  rules:
+  - { operations: [UPDATE], apiGroups: [apps], apiVersions: [v1], resources: [statefulsets] }
+  {{- if $hasConditions }}
+  matchConditions:
+  - name: switches-to-on-delete
+    expression: object.spec.updateStrategy.type == 'OnDelete' && has(object.spec.updateStrategy.rollingUpdate)
+  {{- end }}
+  {{- end }}
+{{- end }}
 {{- end }}

@@ -285,6 +285,10 @@ void Poller::remove(const std::string& node) {
   state_->polled.notify_all();
   base::current_clock().wait_on(
       state_->polled, lock, {}, Instant::max(), [&] { return !removed->is_polling; });
+  // Access through the temporary node ends with that node.
+  if (const auto& system = state_->system;
+      system && system->settings().generated && system->settings().temp_node->node.name == node)
+    state_->has_access = false;
 }
 
 Snapshot Poller::cached() const {

@@ -153,6 +153,20 @@ Result<base::CommandResult> ComposeHost::compose(const std::vector<std::string>&
   return result;
 }
 
+std::string ComposeHost::compose_prefix() {
+  plan::ExecutorSpec privileges;
+  privileges.sudo = compose({"ps"}) && ran_as_root_;
+  auto verb = invocation({}, {}).argv;
+  verb.front() = "compose-owner";
+  const auto transport = is_remote() ? net::ssh_transport(spec_) : net::local_transport();
+  const auto response = run_host_script(*transport, privileges, verb);
+  if (!response) return {};  // never sudo without knowing the owner
+  auto prefix = switch_to_writer(*response);
+  // The owner may have no access to the operator's working directory.
+  if (!prefix.empty()) prefix += base::shell_line({"env", "-C", service_.directory}) + " ";
+  return (privileges.sudo ? "sudo " : "") + prefix;
+}
+
 std::vector<std::string> ComposeHost::compose_command(const std::vector<std::string>& arguments,
                                                       const std::string& overrides) {
   auto command = invocation(arguments, overrides);

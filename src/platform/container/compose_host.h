@@ -52,6 +52,10 @@ class ComposeHost {
   std::vector<std::string> compose_command(const std::vector<std::string>& arguments,
                                            const std::string& overrides);
 
+  // Returns the command prefix with which the operator runs Compose as the same user as compose().
+  // Read-only.
+  std::string compose_prefix();
+
   // Returns whether any compose() call had to run as root.
   bool compose_needs_root() const { return compose_needs_root_; }
 

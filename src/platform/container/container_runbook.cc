@@ -70,8 +70,9 @@ class ContainerRunbook final : public Runbook {
     const auto image = shell_word(release().image);
     const auto pull =
         fmt::format("{0} image inspect {1} >/dev/null 2>&1 || {0} pull {1}", engine(), image);
-    return {archive.empty() ? on_host(pull)
-                            : on_host(engine() + " load") + " < " + shell_word(archive.string()),
+    return {archive.empty()
+                ? on_host(pull)
+                : reading_input(engine() + " load") + " < " + shell_word(archive.string()),
             on_host(fmt::format("{} run --rm --network none {} -v", engine(), image)) +
                 " | grep -F " + shell_word("v" + release().version)};
   }
@@ -96,7 +97,7 @@ class ContainerRunbook final : public Runbook {
   // leave the server stopped.
   Lines restart() const override {
     const auto kill = fmt::format("{} kill --signal SIGUSR2 {} && sleep 0.3; ", engine(), name());
-    const auto wait = fmt::format("{} stop -t 3600 {}", engine().substr(sudo().size()), name());
+    const auto wait = fmt::format("{} stop -t 3600 {}", engine_without_sudo(), name());
     // An idle server exits at once, and Docker may have started it again. A process that is still
     // starting misses the first SIGTERM.
     const auto first = spec().type == "docker" ? sudo() + "timeout 10 " + wait + " ||\n  " : "";
@@ -149,8 +150,10 @@ class ContainerRunbook final : public Runbook {
   std::string sudo() const { return spec().sudo && !spec().user_unit ? "sudo " : ""; }
 
   // The engine's CLI, for the host of the node.
-  std::string engine() const {
-    auto program = sudo() + spec().type;
+  std::string engine() const { return sudo() + engine_without_sudo(); }
+
+  std::string engine_without_sudo() const {
+    const auto& program = spec().type;
     if (spec().socket.empty()) return program;
     return fmt::format("{} {} {}",
                        program,
@@ -160,8 +163,10 @@ class ContainerRunbook final : public Runbook {
 
   void read_compose_project(const ComposeService& service) {
     ComposeHost host(spec(), service);
-    const auto program = host.is_remote() == spec().is_remote() ? engine() : spec().type;
-    Compose compose{.command = program + " compose " + base::shell_line(project_options(service)),
+    const auto program =
+        host.is_remote() == spec().is_remote() ? engine_without_sudo() : spec().type;
+    Compose compose{.command = host.compose_prefix() + program + " compose " +
+                               base::shell_line(project_options(service)),
                     .service = shell_word(service.service),
                     .is_remote = host.is_remote()};
     const auto source =
@@ -264,12 +269,13 @@ class ContainerRunbook final : public Runbook {
   }
 
   std::string call_api(const std::string& options, const std::string& path) const {
-    return on_host(fmt::format("{}curl -sS --unix-socket {} {}{} {}",
-                               sudo(),
-                               shell_word(engine_socket(spec()).string()),
-                               options == "-f" ? "" : "-H Content-Type:application/json ",
-                               options,
-                               shell_word("http://localhost" + path)));
+    const auto line = fmt::format("{}curl -sS --unix-socket {} {}{} {}",
+                                  sudo(),
+                                  shell_word(engine_socket(spec()).string()),
+                                  options == "-f" ? "" : "-H Content-Type:application/json ",
+                                  options,
+                                  shell_word("http://localhost" + path));
+    return options.ends_with("@-") ? reading_input(line) : on_host(line);
   }
 
   // Returns commands that replace the container with its copy, or restore it if the copy fails to

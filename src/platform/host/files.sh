@@ -114,14 +114,18 @@ replace_project_file() {
   case $? in 0) ;; 5) fail "permission denied" ;; *) exit 1 ;; esac
 }
 
+# DIRECTORY ENGINE OPTION... -> the identity of the user to whom root leaves the project's files, if there is one
+compose_owner() (
+  is_root || exit 0
+  others=''
+  for word; do case $word in /*) find_writers "$word"; others="$others $writers $editors" ;; esac; done
+  case $others in *[!\ ]*) only_writer "$1" "$others" ;; esac )
+
 # OVERRIDES DIRECTORY ENGINE OPTION...: runs Compose as the owner of the project's files. OVERRIDES is the file "-".
 compose() (
-  overrides=$1 others='' owner=''
+  overrides=$1
   shift
-  if is_root; then
-    for word; do case $word in /*) find_writers "$word"; others="$others $writers $editors" ;; esac; done
-    case $others in *[!\ ]*) owner=$(only_writer "$1" "$others") ;; esac
-  fi </dev/null
+  owner=$(compose_owner "$@" </dev/null)
   printf %s "$overrides" | operate_as "${owner:-0}" compose "$@" )
 
 list_routes() { # PID PORTS -> the inodes of the connections to and from these ports in the network of the process

@@ -122,7 +122,10 @@ class HostRunbook final : public Runbook {
   std::string start_command() const {
     const auto& dir = spec().dir;
     const auto binary = (dir / "current/nats-server").string();
-    if (has_unit()) return as_admin(systemctl() + " start " + spec().service);
+    // A unit that has crashed repeatedly may have hit its start limit.
+    if (has_unit())
+      return as_admin(systemctl() + " reset-failed " + spec().service) + "; " +
+             as_admin(systemctl() + " start " + spec().service);
     if (!spec().start.empty())
       return fmt::format(
           "NATSCTL_PROGRAM={} sh -c {}", shell_word(binary), shell_word(spec().start));
@@ -192,7 +195,7 @@ class HostRunbook final : public Runbook {
           install("/dev/stdin")));
     }
     if (!spec().is_remote() || release().binary.empty()) return on_host(install(binary_path()));
-    return on_host(install("/dev/stdin")) + " < " + binary_path();
+    return reading_input(install("/dev/stdin")) + " < " + binary_path();
   }
 
   std::string test_with(const std::string& binary) const {
@@ -202,8 +205,10 @@ class HostRunbook final : public Runbook {
   std::string divert() const { return on_host(sudo("dpkg-divert --rename " + program())); }
 
   std::string undivert() const {
-    return on_host(sudo("dpkg-divert --no-rename --remove " + program()) + " && " +
-                   sudo(fmt::format("mv {0}.distrib {0}", program())));
+    return on_host(fmt::format("[ ! -e {}.distrib ] || {{ {} && {}; }}",
+                               program(),
+                               sudo("dpkg-divert --no-rename --remove " + program()),
+                               sudo(fmt::format("mv {0}.distrib {0}", program()))));
   }
 
   std::string install_program(const std::string& binary) const {
@@ -211,12 +216,14 @@ class HostRunbook final : public Runbook {
   }
 
   // Copies the unit's file rather than the binary of the process, which its user could have chosen.
+  // If the step is repeated after the switch, the copy stays.
   std::string keep_unit_binary() const {
     const auto read = sudo(as_writer_ + "cat " + program());
-    return on_host(fmt::format("{0} | {1} && {0} | {2}",
+    return on_host(fmt::format("{0} | cmp -s - {3} || {{ {0} | {1} && {0} | {2}; }}",
                                read,
                                sudo(fmt::format("cmp - /proc/{}/exe", pid())),
-                               sudo("install /dev/stdin " + previous_binary()))) +
+                               sudo("install /dev/stdin " + previous_binary()),
+                               shell_word(staged_binary().string()))) +
            "   # for rollback; if the two differ, restart the unit first";
   }
 
@@ -231,7 +238,7 @@ class HostRunbook final : public Runbook {
   Lines install_package(const std::string& package) const {
     return {on_host(sudo(
                 "env SYSTEMD_OFFLINE=1 apt-get install -y -o Dpkg::Options::=--force-confold " +
-                shell_word(package))),
+                shell_word(package) + " </dev/null")),
             on_host(sudo("systemctl daemon-reload"))};
   }
 
@@ -261,17 +268,21 @@ class HostRunbook final : public Runbook {
                                     : shell_word(release().binary.string());
   }
 
-  // Stores the binary of the process as the release that revert() selects.
+  // Stores the binary of the process as the release that revert() selects, unless the server has
+  // already been upgraded. The server's user reads the binary, and owns the copy.
   std::string keep_running_release() const {
     const auto line = fmt::format(
-        "(cd {0} && exe=/proc/{1}/exe && old=releases/$({2} -v | sed 's/.*: v//' | tr -cd "
-        "'[:alnum:].+_-') && "
-        "{{ [ -e $old/nats-server ] || {{ mkdir -p $old && cp --preserve=ownership $exe "
-        "$old/nats-server; }}; }} && ln -sfnT $old "
-        "previous)",
+        "(cd {0} && exe=/proc/{1}/exe && running() {{ {4} $exe; }} && old=releases/$({2} -v | sed "
+        "'s/.*: v//' | tr -cd "
+        "'[:alnum:].+_-') && {{ [ $old = releases/{3} ] || {{ running | cmp -s - $old/nats-server "
+        "|| "
+        "running | install -D{5} /dev/stdin $old/nats-server && ln -sfnT $old previous; }}; }})",
         shell_word(spec().dir.string()),
         pid(),
-        as_server("$exe"));
+        as_server("$exe"),
+        shell_word(release().version),
+        as_server("cat"),
+        has_other_user() ? " -o " + server_user() : "");
     return on_host(spec().sudo ? "sudo sh -c " + shell_word(line) : line) + "   # for rollback";
   }
 

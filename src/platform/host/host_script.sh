@@ -707,6 +707,12 @@ verb_compose() {
   compose "$(cat)" "$@"
 }
 
+# DIRECTORY ENGINE OPTION... -> the user who runs Compose, for the commands of a runbook
+verb_compose_owner() {
+  writer=$(compose_owner "$@") || fail "the project's files belong to several users"
+  [ -z "$writer" ] || describe_writer
+}
+
 # WORD...: starts the script on stdin with these words, and responds with its output; see container/restart.sh
 verb_restart_container() {
   text=$(cat)

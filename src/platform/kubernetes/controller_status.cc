@@ -16,6 +16,8 @@ constexpr const char* kDesiredAnnotation = "natsctl/observed";
 constexpr const char* kRunRevisionAnnotation = "natsctl/last-run-revision";
 constexpr const char* kPreparedAnnotation = "natsctl/safe-to-evict";
 constexpr const char* kMembersAnnotation = "natsctl/members";
+constexpr const char* kLoadedFilesAnnotation = "natsctl/loaded-files";
+constexpr const char* kGenerationAnnotation = "natsctl/observed-generation";
 
 }  // namespace
 
@@ -60,12 +62,15 @@ ControllerStatus read_controller_status(const StatefulSet& set) {
     for (const auto& [uid, pod] : listed->fields())
       members[uid] = pod.text();
   }
+  const auto generation = base::parse_int(annotations[kGenerationAnnotation].text());
   return {.state = static_cast<ControllerState>(name - kControllerStates.begin()),
           .reason = annotations[kReasonAnnotation].text(),
           .desired = annotations[kDesiredAnnotation].text(),
           .run_revision = annotations[kRunRevisionAnnotation].text(),
           .prepared = annotations[kPreparedAnnotation].text(),
-          .members = members};
+          .members = members,
+          .loaded_files = annotations[kLoadedFilesAnnotation].text(),
+          .generation = generation ? *generation : 0};
 }
 
 base::Json to_annotations(const ControllerStatus& status) {
@@ -75,6 +80,8 @@ base::Json to_annotations(const ControllerStatus& status) {
        {kDesiredAnnotation, status.desired},
        {kRunRevisionAnnotation, status.run_revision},
        {kPreparedAnnotation, status.prepared},
+       {kLoadedFilesAnnotation, status.loaded_files},
+       {kGenerationAnnotation, std::to_string(status.generation)},
        {kMembersAnnotation,
         base::Json(base::Json::Object(status.members.begin(), status.members.end())).dump()}});
 }

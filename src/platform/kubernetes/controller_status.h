@@ -5,6 +5,7 @@
 #include "platform/kubernetes/pod.h"
 
 #include <array>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -28,9 +29,9 @@ std::vector<std::string> accepted_risks(const StatefulSet& set);
 // the risks that the operator has accepted through annotations.
 std::string desired_state_of(const StatefulSet& set);
 
-enum class ControllerState { waiting, current, rolling_out, evicting, refused, failed };
+enum class ControllerState { waiting, current, rolling_out, evicting, refused, failed, unhealthy };
 inline constexpr auto kControllerStates = std::to_array<std::string_view>(
-    {"Waiting", "Current", "RollingOut", "Evicting", "Refused", "Failed"});
+    {"Waiting", "Current", "RollingOut", "Evicting", "Refused", "Failed", "Unhealthy"});
 
 std::string name_of(ControllerState state);
 
@@ -38,11 +39,13 @@ std::string name_of(ControllerState state);
 struct ControllerStatus {
   ControllerState state = ControllerState::waiting;
   std::string reason = {};        // explanation of `state`, in full sentences
-  std::string desired = {};       // last observed desired_state_of(); empty if never reconciled
+  std::string desired = {};       // template, risks and files of `state`; empty if never reconciled
   std::string run_revision = {};  // template revision of the last run, unless it was only slow
   std::string prepared = {};      // the UID of the Pod that is safe to evict
   std::map<std::string, std::string> members =
-      {};  // serving Pods that have not been drained: UID -> name
+      {};                         // serving Pods that have not been drained: UID -> name
+  std::string loaded_files = {};  // version of the mounted files at the last successful reload
+  std::int64_t generation = 0;    // the StatefulSet's generation that `state` refers to
 
   std::string text() const;  // the state followed by the reason: "Refused. ..."
 

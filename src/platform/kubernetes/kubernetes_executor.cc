@@ -53,6 +53,8 @@ constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
 constexpr base::nanoseconds kLateSignalTimeout = std::chrono::seconds(2);
 constexpr base::nanoseconds kMaxPortAge = std::chrono::seconds(5);
 constexpr base::nanoseconds kStatusDelay = std::chrono::seconds(5);  // until a Pod shows an exit
+// The kubelet updates mounted files once a minute, and may cache their source for another minute.
+constexpr base::nanoseconds kFileSyncTimeout = std::chrono::minutes(3);
 constexpr int kMaxDeletionAttempts = 20;  // conflicts with the kubelet's updates of the Pod
 constexpr int kMaxPodErrorLines = 15;
 
@@ -61,6 +63,15 @@ constexpr int kMaxPodErrorLines = 15;
 bool is_log_deleted(const std::string& output) {
   return output.find("unable to retrieve container logs for") != std::string::npos ||
          output.starts_with("rpc error:");
+}
+
+// These functions classify the error of a command in a container.
+bool is_file_missing(const Error& error) {
+  return error.what.find("No such file") != std::string::npos;
+}
+
+bool is_command_missing(const Error& error) {
+  return error.what.find("executable file") != std::string::npos;
 }
 
 // If the current image is pinned by digest, the new image must be pinned too.
@@ -320,17 +331,6 @@ Result<std::optional<Removal>> KubernetesExecutor::removal_by_owner() {
   return std::optional(removal_of(TRY(client_.set()), pod_));
 }
 
-Deployment::ConfigUpdate KubernetesExecutor::pending_config_update() {
-  const auto seen = client_.set_and_pod();
-  if (!seen) return ConfigUpdate::none;
-  const auto& [stateful_set, pod] = *seen;
-  if (!pod || !is_managed_by_controller(stateful_set) ||
-      !differs_only_in_config(kubectl_, stateful_set, *pod))
-    return ConfigUpdate::none;
-  return container_in(pod->object["spec"], "reloader").is_null() ? ConfigUpdate::manual
-                                                                 : ConfigUpdate::by_reloader;
-}
-
 std::string KubernetesExecutor::describe_controller() {
   const auto stateful_set = client_.set(Age::recent);
   if (!stateful_set || !is_managed_by_controller(*stateful_set)) return {};
@@ -375,21 +375,21 @@ Result<Pod> KubernetesExecutor::pod_of_server(const base::ProcessId& server) {
       fmt::format("{}: the server in Pod {} has exited or was replaced", node_.name, pod_));
 }
 
-std::vector<std::string> KubernetesExecutor::signal_command(Signal signal) const {
-  const auto process = node_.pid_file.empty() ? std::string("1") : node_.pid_file.string();
+std::vector<std::string> KubernetesExecutor::signal_command(const Pod& pod, Signal signal) const {
+  const auto process = signal_target(container_in(pod.object["spec"], container_), node_.pid_file);
   return {"nats-server", "--signal", fmt::format("{}={}", signal_name(signal), process)};
 }
 
-Result<void> KubernetesExecutor::signal_server(Signal signal) {
-  const auto result = kubectl_.exec(pod_, container_, signal_command(signal));
+Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
+  const auto result = kubectl_.exec(pod_, container_, signal_command(pod, signal));
   if (!result) return Error(result.error()).in(fmt::format("{}: Pod {}", node_.name, pod_));
   return {};
 }
 
 // Starts lame duck mode and waits until the server has closed its client port. From then on it
 // ignores the SIGTERM that follows.
-Result<void> KubernetesExecutor::start_lame_duck() {
-  TRY(signal_server(Signal::lame_duck));
+Result<void> KubernetesExecutor::start_lame_duck(const Pod& pod) {
+  TRY(signal_server(pod, Signal::lame_duck));
   const auto has_closed_port = [this] { return !net::is_reachable(node_.client); };
   TRY(base::wait_until(
       {node_.name + ": waiting for lame duck mode", kMinGracePeriod, kDrainPollInterval},
@@ -413,7 +413,7 @@ Result<void> KubernetesExecutor::drain_without_prestop(const Pod& pod, std::chro
     if (current.terminating) return {};
     if (current.running && drained != process_of(current)) {
       idle_client.emplace(node_.client);
-      TRY(start_lame_duck());
+      TRY(start_lame_duck(current));
       drained = process_of(current);
     }
 
@@ -438,7 +438,8 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
   if (!pod.terminating || signal == Signal::kill) TRY(kubectl_.remove(pod.object, grace));
   // Best effort: cut the drain short. Without exec permission, the drain runs to completion.
   if (signal != Signal::lame_duck)
-    static_cast<void>(kubectl_.exec(pod_, container_, signal_command(signal), kLateSignalTimeout));
+    static_cast<void>(
+        kubectl_.exec(pod_, container_, signal_command(pod, signal), kLateSignalTimeout));
   return {};
 }
 
@@ -457,7 +458,7 @@ Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
 
 Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& expected) {
   const auto pod = TRY(pod_of_server(expected));
-  if (!stops_server(signal)) return signal_server(signal);
+  if (!stops_server(signal)) return signal_server(pod, signal);
   return delete_pod(pod, signal, signal == Signal::kill ? kMinGracePeriod : pod.grace_period);
 }
 
@@ -723,8 +724,8 @@ Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& fil
   // change.
   const auto current = TRY(client_.pod());
   if (current && current->running &&
-      time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
-    return Error(ErrorCode::io, file.string() + ": the file changed after the Pod started");
+      !is_unchanged_since_creation(kubectl_, mounted->source, *current))
+    return Error(ErrorCode::io, file.string() + ": the file changed after the Pod was created");
   return time;
 }
 
@@ -733,19 +734,62 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   const auto stateful_set = TRY(client_.set(Age::recent));
   auto mounted = read_mounted_file(kubectl_, stateful_set, node_.executor, file);
   if (!mounted) return std::move(mounted).error().in(file.string());
-  if (*mounted) return std::move((*mounted)->text);
+  if (*mounted) {
+    const std::lock_guard lock(mutex_);
+    first_read_.try_emplace(file, (*mounted)->text);
+    return std::move((*mounted)->text);
+  }
 
   auto read = kubectl_.exec(pod_, container_, {"cat", "--", file.string()});
   if (read) return read;
   // An image without `cat` has almost no files, so treat the file as missing.
-  const auto& what = read.error().what;
-  const bool is_missing = what.find("No such file") != std::string::npos ||
-                          what.find("executable file") != std::string::npos;
-  return Error(is_missing ? ErrorCode::not_found : read.error().code, what)
+  const bool is_missing = is_file_missing(read.error()) || is_command_missing(read.error());
+  return Error(is_missing ? ErrorCode::not_found : read.error().code, read.error().what)
       .in(fmt::format("{}: the file is not in a ConfigMap or Secret of Pod {} and cannot be read "
                       "from the container",
                       file.string(),
                       pod_));
+}
+
+Result<bool> KubernetesExecutor::sync_files(const std::vector<std::string>& files) {
+  const auto stateful_set = TRY(client_.set());
+  const auto& container = container_in(stateful_set.object["spec"]["template"]["spec"], container_);
+  const auto pod = TRY(client_.pod()).value_or(Pod());
+  std::vector<std::string> command = {"cat", "--"};
+  std::string expected;
+  bool has_sub_path = false;
+  for (const auto& file : files) {
+    const auto mounted = TRY(read_mounted_file(kubectl_, stateful_set, node_.executor, file));
+    if (!mounted) continue;
+    if (const std::lock_guard lock(mutex_);
+        first_read_.try_emplace(file, mounted->text).first->second != mounted->text)
+      return Error(ErrorCode::refused, file + " was changed after the preflight checks");
+    if (is_unchanged_since_creation(kubectl_, mounted->source, pod)) continue;
+    command.push_back(file);
+    expected += mounted->text;
+    has_sub_path |= find_mount(container, file)->find("subPath") != nullptr;
+  }
+  if (expected.empty()) return true;
+
+  // Best effort: a changed annotation makes the kubelet update the files immediately.
+  const auto annotations =
+      Json::object({{"natsctl/files-synced", base::format_time(base::wall_now())}});
+  static_cast<void>(kubectl_.patch(
+      "pod", pod_, Json::object({{"metadata", Json::object({{"annotations", annotations}})}})));
+
+  bool is_synced = false;
+  const auto is_decided = [&]() -> Result<bool> {
+    const auto actual = kubectl_.exec(pod_, container_, command);
+    if (!actual && is_command_missing(actual.error())) return true;
+    if (!actual && !is_file_missing(actual.error())) return actual.error();
+    is_synced = actual && *actual == expected;
+    return is_synced || has_sub_path;  // the kubelet never updates a subPath mount
+  };
+  const base::Wait wait{"waiting for Kubernetes to update the files in Pod " + pod_,
+                        kFileSyncTimeout,
+                        std::chrono::seconds(1)};
+  if (TRY(base::wait_until(wait, is_decided))) return is_synced;
+  return Error(ErrorCode::inconclusive, "timed out " + wait.progress + "; check its kubelet");
 }
 
 // Runs the command in the Pod, where PID 1 is the server or its parent. Without a shell in the

@@ -8,6 +8,8 @@
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/trial_run.h"
 
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -67,7 +69,7 @@ class KubernetesExecutor final : public Executor {
   std::string find_external_change() override;
   base::Result<void> finish_change() override;
   base::Result<std::optional<Removal>> removal_by_owner() override;
-  ConfigUpdate pending_config_update() override;
+  base::Result<bool> sync_files(const std::vector<std::string>& files) override;
   std::string describe_controller() override;
   std::vector<std::string> manual_follow_ups() override;
   std::string read_output(int lines) override;
@@ -95,10 +97,10 @@ class KubernetesExecutor final : public Executor {
                                          const std::vector<std::vector<std::string>>& arguments);
 
   base::Result<Pod> pod_of_server(const base::ProcessId& server);
-  std::vector<std::string> signal_command(Signal signal) const;
-  base::Result<void> signal_server(Signal signal);
+  std::vector<std::string> signal_command(const Pod& pod, Signal signal) const;
+  base::Result<void> signal_server(const Pod& pod, Signal signal);
   base::Result<void> delete_pod(const Pod& pod, Signal signal, base::nanoseconds timeout);
-  base::Result<void> start_lame_duck();
+  base::Result<void> start_lame_duck(const Pod& pod);
   base::Result<void> drain_without_prestop(const Pod& pod, std::chrono::seconds grace);
   base::Result<StatefulSet> wait_for_controller();
   base::Result<base::ProcessId> wait_for_next_pod();
@@ -121,6 +123,8 @@ class KubernetesExecutor final : public Executor {
   Kubectl kubectl_;
   StatefulSetClient client_;
   TrialRunner trials_{kubectl_};
+  std::mutex mutex_;                                  // protects first_read_
+  std::map<plan::fs::path, std::string> first_read_;  // contents of mounted files
   std::map<std::string, base::CommandResult>
       passed_in_pod_;  // cached results, keyed by container and command
   std::optional<base::ProcessId>

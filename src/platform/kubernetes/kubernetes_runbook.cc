@@ -47,7 +47,9 @@ class PodRunbook final : public Runbook {
     strategy_ = rollout.former_strategy.is_null() ? object["spec"]["updateStrategy"]
                                                   : rollout.former_strategy;
     const auto& pods = object["spec"]["template"]["spec"];
-    has_prestop_ = has_lame_duck_prestop(container_in(pods, spec().container));
+    const auto& container = container_in(pods, spec().container);
+    has_prestop_ = has_lame_duck_prestop(container);
+    signal_target_ = signal_target(container, node().pid_file);
     const auto needed = std::chrono::ceil<std::chrono::seconds>(drain.duration + drain.grace);
     if (pods["terminationGracePeriodSeconds"].integer() < needed.count())
       grace_option_ = fmt::format(" --grace-period={}", needed.count());
@@ -83,12 +85,11 @@ class PodRunbook final : public Runbook {
   }
 
   std::string signal(Signal signal) const override {
-    const auto process = node().pid_file.empty() ? "1" : shell_word(node().pid_file.string());
     return kubectl(fmt::format("exec {} -c {} -- nats-server --signal {}={}",
                                pod(),
                                shell_word(spec().container),
                                signal_name(signal),
-                               process));
+                               shell_word(signal_target_)));
   }
 
   // Uses port forwarding, because Pods are not addressable from outside the cluster. Skips TLS
@@ -177,6 +178,7 @@ class PodRunbook final : public Runbook {
   std::string former_image_;
   Json strategy_;  // the original update strategy
   bool has_prestop_ = true;
+  std::string signal_target_ = signal_target({}, node().pid_file);
   std::string grace_option_;  // set if the Pod's grace period is too short for the drain
 };
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 
 #include <algorithm>
+#include <regex>
 #include <set>
 
 #include <fmt/core.h>
@@ -265,6 +266,14 @@ std::string active_release(const StatefulSet& set, const PodRecord& record) {
 
 bool has_lame_duck_prestop(const Json& container) {
   return starts_lame_duck(container["lifecycle"]["preStop"]);
+}
+
+std::string signal_target(const Json& container, const plan::fs::path& pid_file) {
+  static const std::regex kPidFile(R"(ldm=(/[\w./-]+))");
+  if (!pid_file.empty()) return pid_file.string();
+  const auto hook = container["lifecycle"]["preStop"].dump();
+  std::smatch match;
+  return std::regex_search(hook, match, kPidFile) ? match.str(1) : "1";
 }
 
 const Json& container_in(const Json& spec, const std::string& name) {

@@ -131,6 +131,11 @@ std::string active_release(const StatefulSet& set, const PodRecord& record);
 // Source: k8s/helm/charts/nats, stateful-set.
 bool has_lame_duck_prestop(const base::Json& container);
 
+// Returns the process argument for `nats-server --signal` in the container: `pid_file` if it is
+// set, else the PID file in the preStop hook, else "1". The server is not PID 1 if the containers
+// share a process namespace, as they do with the official chart's reloader.
+std::string signal_target(const base::Json& container, const plan::fs::path& pid_file);
+
 // Returns the named container from a Pod or template spec, or null if it does not exist.
 const base::Json& container_in(const base::Json& spec, const std::string& name);
 

@@ -136,16 +136,39 @@ Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
   return objects;
 }
 
+Result<std::vector<Json>> read_mounted_sources(Kubectl& kubectl, const StatefulSet& set) {
+  const auto& pods = set.object["spec"]["template"]["spec"];
+  const auto& mounts = container_in(pods, server_container(pods))["volumeMounts"].items();
+  std::vector<Json> objects;
+  for (const auto& volume : pods["volumes"].items()) {
+    const auto is_its_mount = [&](const Json& mount) { return mount["name"] == volume["name"]; };
+    if (std::ranges::none_of(mounts, is_its_mount)) continue;
+    for (const auto& source : sources_of(volume)) {
+      auto object = kubectl.get(source.kind, source.name(), Age::recent);
+      if (object)
+        objects.push_back(*std::move(object));
+      else if (object.error().code != base::ErrorCode::not_found &&
+               object.error().code != base::ErrorCode::refused)
+        return object.error();
+    }
+  }
+  return objects;
+}
+
+bool is_unchanged_since_creation(Kubectl& kubectl, const Json& source, const Pod& pod) {
+  const auto created = base::parse_time(pod.object["metadata"]["creationTimestamp"].text());
+  const auto changed = kubectl.change_time(source);
+  return created && changed && *changed <= *created + std::chrono::seconds(1);  // 1s resolution
+}
+
 bool has_current_sources(Kubectl& kubectl,
                          const StatefulSet& set,
                          const Pod& pod,
                          const std::string& container) {
-  const auto started = base::parse_time(pod.started_text);
-  if (!pod.running || pod.terminating || pod.revision != set.revision || !started) return false;
+  if (!pod.running || pod.terminating || pod.revision != set.revision) return false;
   const auto sources = read_sources(kubectl, set, container);
-  return sources && std::ranges::all_of(*sources, [&](const base::Json& source) {
-           const auto changed = kubectl.change_time(source);
-           return changed && *changed <= *started + std::chrono::seconds(1);  // 1s resolution
+  return sources && std::ranges::all_of(*sources, [&](const Json& source) {
+           return is_unchanged_since_creation(kubectl, source, pod);
          });
 }
 

@@ -35,6 +35,15 @@ base::Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
                                                    const StatefulSet& set,
                                                    const std::string& container);
 
+// Returns the ConfigMaps and Secrets that the server's container mounts as files. Omits those that
+// are missing or forbidden.
+base::Result<std::vector<base::Json>> read_mounted_sources(Kubectl& kubectl,
+                                                           const StatefulSet& set);
+
+// Returns true if the data of a ConfigMap or Secret is known not to have changed since the Pod was
+// created. A container that restarts later may still see the old files, so its start does not count.
+bool is_unchanged_since_creation(Kubectl& kubectl, const base::Json& source, const Pod& pod);
+
 // Returns true if the Pod is known to be up to date, meaning that recreating it would not change
 // its spec, mounted files or environment variables.
 bool has_current_sources(Kubectl& kubectl,

@@ -356,6 +356,13 @@ Result<void> TemporaryPodExecutor::remove_file(const plan::fs::path& file) {
   return change_secret([&](Json& updated) { updated.set("data", left); });
 }
 
+std::string TemporaryPodExecutor::network_advice() {
+  return fmt::format(
+      "A NetworkPolicy may be blocking the temporary Pod. Allow routes between the NATS Pods and "
+      "Pods with the label {}.",
+      kTemporaryLabel);
+}
+
 Result<ServerContext> TemporaryPodExecutor::context() {
   return model_.context();
 }

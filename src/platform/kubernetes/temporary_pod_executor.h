@@ -48,6 +48,7 @@ class TemporaryPodExecutor final : public Executor {
                                 const std::string& text,
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
+  std::string network_advice() override;
 
  private:
   base::Result<StatefulSet> set();

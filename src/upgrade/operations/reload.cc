@@ -99,6 +99,10 @@ rules::ReloadPrediction predict_reload(const Session& session,
       facts.changes.push_back({(block.empty() ? "" : block + ".") + "tls.cert_file"});
   }
 
+  facts.has_discovered_gateways =
+      sample.gatewayz && std::ranges::any_of(sample.gatewayz->outbound, [&](const auto& gateway) {
+        return !base::contains(next.gateways(), gateway.first);
+      });
   if (const auto clients = session.poller->clients(node.name)) {
     for (const auto& client : *clients)
       facts.clients.push_back(client.lang);
@@ -209,18 +213,6 @@ class Reload final : public Operation {
  public:
   OtherRun other_run() const override { return OtherRun::refuses; }
 
-  // A plan file may name the next version. A reload keeps the running one.
-  void prepare_session(Session& session) const override {
-    std::set<std::string> versions;
-    for (const auto& [name, node] : session.view().nodes) {
-      if (node.reachable && session.plan.is_member(name)) versions.insert(node.version);
-    }
-    auto& release = session.plan.release;
-    if (versions.size() == 1 && !versions.contains(release.version))
-      release = {
-          .version = *versions.begin(), .binary = {}, .sha256 = {}, .mirror = release.mirror};
-  }
-
   base::Result<void> prepare_playbook(playbook::Playbook& playbook,
                                       const Session& session) const override {
     TRY(check_backups(session));
@@ -291,7 +283,9 @@ class Reload final : public Operation {
          .edited = collect_distinct_texts(review,
                                           [](const ConfigChange& change) { return change.edited; }),
          .restart_reasons = collect_distinct_texts(
-             review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
+             review,
+             [](const ConfigChange& change) { return change.prediction.restart_reasons; },
+             true),
          .caveats = collect_distinct_texts(
              review, [](const ConfigChange& change) { return change.prediction.caveats; }),
          .replaced = collect_distinct_texts(

@@ -3,6 +3,7 @@
 // Upgrades, downgrades, restarts and host maintenance, which all change one member at a time.
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
+#include "checks/version_checks.h"
 #include "output/console.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
@@ -83,14 +84,17 @@ class RollingChange final : public Operation {
     auto on_hosts = host_changes(session, review);
     for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
       on_hosts.push_back("no temporary node: " + note.what.substr(0, note.what.size() - 1));
+    const auto strict = findings::with_id(review.findings, checks::kStrictApi.id);
     // Unlike the preview, the checks know to which accounts the run will have access.
-    const output::RunDetails details{.releases = versions_of(review.path),
-                                     .omitted_hops = review.path.omissions,
-                                     .pauses = review.path.pauses,
-                                     .kept_online = review.subjects_of(checks::kStreamCopied),
-                                     .offline = review.subjects_of(checks::kShortOutage),
-                                     .host_changes = on_hosts,
-                                     .predecessor = review.predecessor};
+    const output::RunDetails details{
+        .releases = versions_of(review.path),
+        .omitted_hops = review.path.omissions,
+        .pauses = review.path.pauses,
+        .kept_online = review.subjects_of(checks::kStreamCopied),
+        .offline = review.subjects_of(checks::kShortOutage),
+        .host_changes = on_hosts,
+        .predecessor = review.predecessor,
+        .caution = strict.empty() ? "" : strict.front().what + " " + strict.front().remedy};
     const int width = settings.terminal().width;
     return (settings.verbose
                 ? output::wrap(playbook::to_text(review.plan, review.preview, width), width)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Upgrades of projects of the real Compose by an ordinary user, and the everyday commands afterwards.
+#include "base/process.h"
+#include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
@@ -86,6 +88,25 @@ TEST_SUITE("containers: runbook") {
     project.check_is_settled_on(new_server());
     person.go_back(runbook.text, "b");
     CHECK(project.engine.inspect("shop-b-1")["Config"]["Image"].text() == image_of(old_server()));
+  }
+
+  TEST_CASE("the runbook of root runs Compose as the user who owns the project") {
+    if (!containers::has_compose()) return;
+    ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
+    const auto runbook = base::run_command(
+        {{support::in_build("natsctl"), "runbook", project.write_plan(new_server())}});
+    REQUIRE(runbook);
+    CAPTURE(runbook->output);
+    REQUIRE(runbook->ok());
+    for (const auto& line : base::split(runbook->output, '\n')) {
+      if (line.find(" compose -p ") != std::string::npos)
+        CHECK_MESSAGE(line.find("--reuid=65534") != std::string::npos, line);
+    }
+    const auto followed = base::run_command(
+        {{"bash", "-ec", support::script_of_upgrade(runbook->output)}, std::chrono::minutes(5)});
+    REQUIRE(followed);
+    CHECK_MESSAGE(followed->ok(), followed->output);
+    project.check_is_settled_on(new_server());
   }
 }
 

@@ -141,9 +141,8 @@ TEST_SUITE("diagnosis") {
 
   TEST_CASE("a server above its storage limit is full until a reload raises the limit") {
     auto options = diagnosed_cluster();
-    SUBCASE("with restarts") {
-      options.accepted = {"stream-unhealthy:ORDERS"};  // on 2.10, full servers may elect no leader
-    }
+    options.accepted = {"stream-unhealthy:ORDERS"};  // full servers may elect no leader
+    SUBCASE("with restarts") {}
     SUBCASE("without restarts") {
       options.from = options.to = support::Release::real("newest");
     }

@@ -3,11 +3,14 @@
 // Commands that get a cluster and a release instead of a plan, and paths through several releases.
 #include "base/digest.h"
 #include "base/files.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "release/release_download.h"
+#include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 #include "tests/support/release_server.h"
+#include "tests/support/runbook_script.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
 
@@ -83,7 +86,8 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   run(with_url({"upgrade", "--to", "2.10", "--yes"}));
   CHECK(runs("2.10.30"));
 
-  CHECK(run(with_url({"check", "--binary", support::Release::broker().binary})).has("a downgrade"));
+  CHECK(run(with_url({"check", "--binary", support::Release::broker().binary}), 3)
+            .has("a downgrade"));
 
   const auto upgraded = testbed.server_ids();
   run(with_url({"restart", "--yes"}));
@@ -91,6 +95,37 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   CHECK(testbed.server_ids().at("A") != upgraded.at("A"));
   CHECK(testbed.server_ids().at("B") != upgraded.at("B"));
   CHECK(run({"runs"}).has(" restart "));
+}
+
+TEST_CASE_FIXTURE(MirroredCluster,
+                  "slow: one short plan serves status, two upgrades, a restart and a runbook") {
+  for (const auto* version : {"2.10.30", "2.10.31", "2.10.32"})
+    publish_broker(version);
+  const auto text = "apiVersion: natsctl/v1\nkind: ClusterPlan\ndiscover: { urls: '" +
+                    with_url({}).front() + "' }\npolicy: { gates: { stable_for: 500ms } }\n";
+  const auto plan = testbed.file("prod.yaml", text);
+  CHECK(run({"status", plan}).has("2.10.27"));
+  for (const auto* version : {"2.10.30", "2.10.31"}) {
+    run({"upgrade", plan, "--to", version, "--yes"});
+    CHECK(runs(version));
+  }
+
+  const auto ids = testbed.server_ids();
+  run({"restart", plan, "--yes"});
+  CHECK(runs("2.10.31"));
+  for (const auto& [node, id] : testbed.server_ids())
+    CHECK(id != ids.at(node));
+
+  const auto runbook = run({"runbook", plan, "--to", "2.10.32"}).text;
+  const auto script = "PATH=" + std::string(support::in_build("")) + ":$PATH\n" +
+                      support::script_of_upgrade(runbook);
+  const auto followed = base::run_command(
+      {{"env", "-C", testbed.path(""), "bash", "-e", testbed.file("runbook.sh", script)},
+       std::chrono::minutes(4)});
+  REQUIRE(followed);
+  CHECK_MESSAGE(followed->ok(), runbook, followed->output);
+  CHECK(runs("2.10.32"));
+  CHECK(base::read_or_empty(plan) == text);
 }
 
 TEST_CASE_FIXTURE(MirroredCluster, "a binary that differs from release.sha256 is never run") {

@@ -207,6 +207,73 @@ TEST_SUITE("e2e: rehearse") {
     check_detected(testbed, {"logtime_utc"});
   }
 
+  TEST_CASE("a rehearsal from a snapshot fails on a key that the sandbox omits") {
+    TestbedOptions setup;
+    setup.from = Release::real("2.10");
+    setup.to = Release::real("newest");
+    setup.accepted = {"skip-releases"};
+    const Testbed testbed(setup);
+    testbed.up();
+    testbed.file("B.conf", testbed.config_of("B") + "max_paylod: 2MB\n");
+    check_detected(testbed, {"config-rejected  B", "max_paylod"});
+  }
+
+  TEST_CASE("a rehearsal to the running version does not pass") {
+    const Testbed testbed;
+    testbed.up();
+    const auto result = testbed.natsctl({"rehearse", testbed.before()});
+    CHECK_MESSAGE(support::ended_with(result, run::Reason::not_rehearsed), result.text);
+  }
+
+  TEST_CASE("slow: a short plan and a snapshot are enough to rehearse a config change") {
+    TestbedOptions setup;
+    setup.from = Release::real("2.10");
+    setup.to = Release::real("newest");
+    setup.users = e2e::two_accounts();
+    const Testbed testbed(setup);
+    testbed.up();
+    const auto plan = testbed.file(
+        "short.yaml",
+        "apiVersion: natsctl/v1\nkind: ClusterPlan\ndiscover: { urls: 'http://127.0.0.1:" +
+            std::to_string(testbed.monitor_port("A")) + "' }\n");
+    const std::string snapshot = testbed.path("cluster.json");
+    REQUIRE(testbed.natsctl({"discover", plan, "--snapshot", snapshot}).exit_code == 0);
+    const auto rehearse = [&](const std::string& change, std::vector<std::string> words) {
+      for (const auto& node : setup.members)
+        testbed.file("new/" + node + ".conf", testbed.config_of(node) + change);
+      words.insert(words.begin(),
+                   {"rehearse",
+                    plan,
+                    "--config",
+                    testbed.path("new/{node}.conf"),
+                    "--from-binary",
+                    setup.from.binary,
+                    "--junit",
+                    testbed.path("result.xml")});
+      return testbed.natsctl(words);
+    };
+
+    const auto typo = rehearse("max_paylod: 2MB\n", {"--snapshot", snapshot});
+    CHECK_MESSAGE(support::finds(typo.text, "config-rejected"), typo.text);
+    CHECK(typo.exit_code == run::kRefused);
+
+    const auto change = "max_payload: 2MB\nlog_file: '" + testbed.path("new.log").string() + "'\n";
+    const auto reloaded = rehearse(change, {"--snapshot", snapshot});
+    CHECK_MESSAGE(reloaded.exit_code == 0, reloaded.text);
+    CHECK(reloaded.has("B/reload-config"));
+    CHECK(std::regex_search(base::read_or_empty(testbed.path("result.xml")),
+                            std::regex("<skipped [^>]*log_file")));
+
+    // With access to the cluster, and followed by an upgrade.
+    const auto upgraded =
+        rehearse(change, {"--binary", setup.to.binary, "--accept", "skip-releases"});
+    CHECK_MESSAGE(upgraded.exit_code == 0, upgraded.text);
+    CHECK(upgraded.has("has loaded the new config"));
+    CHECK(upgraded.has("is running " + setup.to.version));
+    CHECK(testbed.varz("A")["max_payload"].integer() == 1024 * 1024);
+    CHECK_FALSE(std::filesystem::exists(testbed.path("new.log")));
+  }
+
   TEST_CASE("slow: a rehearsal skips user-defined commands, and reports what it has not tested") {
     const Testbed testbed;
     testbed.up();

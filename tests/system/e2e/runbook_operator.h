@@ -44,6 +44,22 @@ class RunbookOperator {
     CHECK(after["state"]["messages"].integer() >= kFirstMessages + confirmed);
   }
 
+  // Undoes the upgrade while a client publishes, with the same checks as upgrade().
+  void undo(const std::string& runbook) {
+    const auto end = runbook.find("## Undo: after the last server");
+    REQUIRE(end != std::string::npos);
+    const auto before = info();
+    Traffic traffic(urls_, "ORDERS.new");
+    shell_(support::script_of_undo(runbook.substr(0, end)));
+    CHECK(info()["config"]["num_replicas"].integer() == (replicas_ == 1 ? 3 : replicas_));
+    shell_(support::script_of_setup(runbook) + support::script_of_upgrade(runbook.substr(end)));
+    const int confirmed = traffic.finish();
+    const auto after = info();
+    CHECK(after["config"]["num_replicas"].integer() == replicas_);
+    CHECK(after["state"]["messages"].integer() >=
+          before["state"]["messages"].integer() + confirmed);
+  }
+
   // 2.9 cannot read a stream that 2.10 has written, as the runbook says.
   void go_back(const std::string& runbook, const std::string& server) {
     support::eventually("the stream is deleted", [&] {

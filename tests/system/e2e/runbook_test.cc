@@ -42,6 +42,11 @@ TEST_SUITE("e2e: runbook") {
     CHECK(testbed.version("A") == options.to.version);
     CHECK(testbed.version("B") == options.from.version);
 
+    follow(support::script_of_undo(runbook.text));
+    CHECK(testbed.version("A") == options.from.version);
+    CHECK(testbed.version("B") == options.from.version);
+    CHECK_FALSE(testbed.answers("C"));
+
     // A server that still runs does not count as replaced, even if it is out of reach.
     follow(support::script_of_setup(runbook.text) +
            "use A; identify\n"
@@ -93,5 +98,10 @@ TEST_SUITE("e2e: runbook") {
     CHECK(consumer["config"]["num_replicas"].integer() == 1);
     CHECK(consumer["ack_floor"]["stream_seq"].integer() == 5);
     CHECK(app.api("STREAM.INFO.ORDERS")["config"]["num_replicas"].integer() == 3);
+
+    person.undo(runbook.text);
+    for (const auto& node : options.members)
+      CHECK(testbed.version(node) == options.from.version);
+    CHECK(testbed.varz("A")["remotes"].integer() == 2);
   }
 }

@@ -6,8 +6,10 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "net/certificate.h"
 #include "run/exit_code.h"
 #include "tests/project_paths.h"
+#include "tests/support/certificates.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/kubernetes/helm_release.h"
 #include "web/http_server.h"
@@ -28,8 +30,10 @@ using kubernetes::Words;
 constexpr const char* kControllerPods = "-lapp.kubernetes.io/name=natsctl";
 constexpr const char* kTwoAccounts = R"(
 config:
-  cluster: {{ replicas: {} }}
+  cluster: {{ replicas: {0} }}
+  nats: {{ tls: {{ enabled: {1}, secretName: tls }} }}
   merge:
+    allow_non_tls: {1}
     log_file: /logs/nats.log
     accounts:
       SHOP: {{ jetstream: enabled, users: [{{ user: shop, password: pw }}] }}
@@ -42,7 +46,31 @@ struct Setup {
   std::string eviction_timeout = "10m";  // empty: there is no controller
   bool is_quick = true;
   bool has_three_nodes = false;
+  bool has_joined = true;                         // the release has the controller's example values
+  const support::Authority* authority = nullptr;  // enables optional TLS, and an image with `cat`
 };
+
+std::string example_values() {
+  return *base::read_file(support::in_project("examples/controller/values.yml"));
+}
+
+// Writes a new certificate to the servers' Secret, and returns it.
+net::Certificate issue_certificate(const kubernetes::KubeLab& lab,
+                                   const support::Authority& authority,
+                                   const std::string& name) {
+  const auto files = authority.issue(name, "nats");
+  lab.apply(lab.kubectl({"create",
+                         "secret",
+                         "tls",
+                         "tls",
+                         "--cert",
+                         files.cert,
+                         "--key",
+                         files.key,
+                         "--dry-run=client",
+                         "-o=yaml"}));
+  return *net::certificate_in(*base::read_file(files.cert));
+}
 
 class Served : public kubernetes::HelmRelease {
  public:
@@ -54,6 +82,7 @@ class Served : public kubernetes::HelmRelease {
                      .before_install = [setup](const auto& cluster) { prepare(cluster, setup); }}) {
     lab.kubectl({"create", "rolebinding", "edit", "--clusterrole", "edit", "--user", "natsctl"});
     if (!setup.eviction_timeout.empty()) install_controller(setup.eviction_timeout);
+    if (!setup.eviction_timeout.empty() && setup.has_joined) wait();
     add_stream("shop", "ORDERS", 3);
     add_stream("logs", "LINES", 1);
   }
@@ -168,6 +197,11 @@ class Served : public kubernetes::HelmRelease {
     return lab.exec({"kubectl", "logs", kControllerPods, "--tail=150"}).text;
   }
 
+  std::string varz(const std::string& pod) const {
+    return lab.kubectl(
+        {"get", "--raw", "/api/v1/namespaces/shop/pods/" + pod + ":8222/proxy/varz"});
+  }
+
   bool has_event(const std::string& reason) const {
     return !lab.kubectl({"get", "events", "--field-selector=reason=" + reason, "-o=name"}).empty();
   }
@@ -222,9 +256,10 @@ class Served : public kubernetes::HelmRelease {
 
   static std::string values_of(const Setup& setup) {
     kubernetes::require_private_cluster();
-    const auto example = *base::read_file(support::in_project("examples/controller/values.yml"));
-    return fmt::format(kTwoAccounts, setup.replicas) +
-           (setup.eviction_timeout.empty() ? "" : example);
+    const auto values = fmt::format(kTwoAccounts, setup.replicas, setup.authority != nullptr);
+    if (setup.eviction_timeout.empty()) return values;
+    return values + (setup.has_joined ? example_values()
+                                      : "podTemplate: { configChecksumAnnotation: true }");
   }
 
   // Returns the URL. The Pods reach this process at the address of their node.
@@ -255,6 +290,11 @@ class Served : public kubernetes::HelmRelease {
                  "cat=/bin/busybox",
                  "rm=/bin/busybox"});
     }
+    if (setup.authority != nullptr) {
+      issue_certificate(lab, *setup.authority, "first");
+      lab.image(kubernetes::image_of(setup.from),
+                {"nats-server=" + setup.from.binary.string(), "logs", "cat=/bin/busybox"});
+    }
     if (setup.has_three_nodes) lab.add_two_nodes();
   }
 
@@ -274,7 +314,6 @@ class Served : public kubernetes::HelmRelease {
     REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
     CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
     lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn-"});
-    wait();
   }
 
   std::list<Stream> streams_;
@@ -303,7 +342,7 @@ TEST_SUITE("kubernetes: controller") {
     served.change("{}");
     const auto refused = served.change(with_tag(to.version), run::kRefused);
     CHECK_MESSAGE(refused.has("Set the Pod template to 2.1"), refused.text);
-    CHECK(refused.has("an evicted Pod would restart with the refused template"));
+    CHECK(refused.has("an evicted Pod would restart with the refused change"));
     CHECK(served.has_event("Refused"));
     CHECK(served.natsctl({"status", "--statefulset", "nats"}).has("Controller: Refused."));
     CHECK(served.uids() == before);
@@ -379,7 +418,7 @@ TEST_SUITE("kubernetes: controller") {
     const auto before = served.uids();
     const auto failed = served.change(with_tag(release.version + "-bare"), run::kFailed);
     CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
-    CHECK(failed.has("Revert the template"));
+    CHECK(failed.has("Revert the change"));
     Served::until("the failure is posted",
                   [&] { return served.has_notified("shop/nats: Failed."); });
     served.change(with_tag(release.version));
@@ -409,7 +448,7 @@ TEST_SUITE("kubernetes: controller") {
     const auto good = upgrade("max_connections");
     REQUIRE_MESSAGE(good.exit_code == 0, good.text);
     CHECK(served.annotation("state") == "Current");
-    CHECK(count_replaced(before, served) == 3);
+    CHECK(count_replaced(before, served) == 3);  // a reload needs `cat` in the image
     CHECK(served.lab.kubectl({"get", "jobs", "-o=name"}).empty());
     served.check_nothing_lost_or_left();
   }
@@ -436,11 +475,12 @@ TEST_SUITE("kubernetes: controller") {
     values.set("statefulSet", base::Json::object());
     require_success(served.helm({"upgrade"}, values.dump()));
     lab.kubectl({"rollout", "status", "statefulset/nats"});
-    const auto left = lab.exec(
-        {"kubectl",
-         "get",
-         "all,secrets,leases,serviceaccounts,roles,clusterroles,validatingwebhookconfigurations",
-         "-o=custom-columns=:.metadata.name,:.metadata.labels,:.metadata.annotations"});
+    const auto left =
+        lab.exec({"kubectl",
+                  "get",
+                  "all,secrets,leases,serviceaccounts,roles,clusterroles,"
+                  "validatingwebhookconfigurations,mutatingwebhookconfigurations",
+                  "-o=custom-columns=:.metadata.name,:.metadata.labels,:.metadata.annotations"});
     require_success(left);
     CHECK_MESSAGE(!left.has("natsctl"), left.text);
     require_success(lab.exec({"helm", "rollback", "nats"}));
@@ -518,29 +558,124 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a config that the servers have reloaded restarts no Pod") {
+  TEST_CASE("configs and certificates are reloaded, but only if the config passes the checks") {
+    const support::Authority authority;
+    Served served({.authority = &authority});
+    const auto before = served.uids();
+    const auto all_serve = [&](const net::Certificate& certificate) {
+      return std::ranges::all_of(before, [&](const auto& pod) {
+        const auto address = served.lab.get("pod", pod.first)["status"]["podIP"].text();
+        const auto tls = net::served_tls({address, 4222}, net::Handshake::after_info);
+        return tls && tls->certificate == certificate;
+      });
+    };
+    const auto with_user = [](const std::string& user) {
+      return "config: { merge: { accounts: { SHOP: { users: [{ user: " + user +
+             ", password: pw }] } } } }";
+    };
+
+    const auto second = issue_certificate(served.lab, authority, "second");
+    Served::until("the renewed certificate is loaded", [&] { return all_serve(second); });
+    served.wait();
+
+    const auto refused = served.change(with_user("shpo"), run::kRefused);
+    CHECK_MESSAGE(refused.has("config-change"), refused.text);
+    const auto observed = served.annotation("observed");
+    const auto third = issue_certificate(served.lab, authority, "third");
+    Served::until("the controller sees the Secret",
+                  [&] { return served.annotation("observed") != observed; });
+    served.wait(run::kRefused);
+    CHECK(all_serve(second));
+    CHECK_FALSE(e2e::JetStreamClient(served.urls_of("shop")).leader("ORDERS").empty());
+
+    // The revert must not reload the refused config, which the Pods may still have mounted.
+    for (const auto& [pod, uid] : before)
+      served.lab.kubectl({"annotate", "pod", pod, "sync=now"});
+    served.change(with_user("shop"));
+    CHECK(all_serve(third));
+    served.change("config: { merge: { max_connections: 77777 } }");
+    for (const auto& [pod, uid] : before)
+      CHECK(served.varz(pod).find(": 77777") != std::string::npos);
+    CHECK(served.uids() == before);
+    CHECK_FALSE(served.has_event("Failed"));
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("servers that a bypassed check has damaged are Unhealthy until a restart cures them") {
+    const support::Authority authority;
+    Served served({.authority = &authority});
+    const auto with_jetstream = [](const std::string& value) {
+      return "config: { merge: { accounts: { SHOP: { jetstream: " + value + " } } } }";
+    };
+    served.change(with_jetstream("disabled"), run::kRefused);
+    for (const auto& [name, uid] : served.uids()) {
+      const auto& pod = name;
+      served.lab.kubectl({"annotate", "pod", pod, "sync=now"});
+      Served::until(pod + " sees the config", [&] {
+        return served.lab.exec({"kubectl", "exec", pod, "--", "cat", "/etc/nats-config/nats.conf"})
+            .has("disabled");
+      });
+      served.lab.kubectl({"exec", pod, "--", "nats-server", "-sl=reload=/var/run/nats/nats.pid"});
+    }
+
+    const auto reverted = served.change(with_jetstream("enabled"), run::kFailed);
+    CHECK_MESSAGE(reverted.has("Unhealthy"), reverted.text);
+    CHECK(reverted.has("natsctl restart"));
+    const auto cured = served.natsctl(
+        {"restart", "--statefulset", "nats", "--yes", "--accept", "stream-unhealthy:SHOP/ORDERS"});
+    REQUIRE_MESSAGE(cured.exit_code == 0, cured.text);
+    served.wait_for_state("Current");
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("an existing StatefulSet joins and leaves with server-side apply") {
+    Served served({.has_joined = false});
+    const auto before = served.uids();
+    const auto values = served.lab.exec({"helm", "get", "values", "nats", "-o=json"}).text;
+    const auto joined =
+        served.helm({"upgrade", "--reuse-values", "--server-side=true"}, example_values());
+    REQUIRE_MESSAGE(joined.exit_code == 0, joined.text);
+    served.wait();
+    CHECK(served.annotation("observed-generation") == "2");
+
+    const auto left = served.helm({"upgrade", "--server-side=true"}, values);
+    REQUIRE_MESSAGE(left.exit_code == 0, left.text);
+    CHECK(served.stateful_set()["spec"]["updateStrategy"]["type"].text() == "RollingUpdate");
+    Served::until("the status is removed", [&] {
+      return served.stateful_set()["metadata"]["annotations"].dump().find("natsctl") ==
+             std::string::npos;
+    });
+    CHECK(served.uids() == before);
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a NetworkPolicy that blocks the temporary Pod is named, and the example admits it") {
     Served served;
     const auto before = served.uids();
-    served.lab.kubectl({"scale", "deployment/natsctl", "--replicas=0"});
-    served.lab.kubectl({"wait", "--for=delete", "pods", kControllerPods});
-    REQUIRE(served.helm_upgrade("config: { merge: { max_connections: 77777 } }").exit_code == 0);
-    // The lab has no image of the reloader. nats-2 keeps its old config.
-    for (const std::string pod : {"nats-0", "nats-1"}) {
-      served.lab.kubectl({"annotate", "pod", pod, "sync=now"});
-      Served::until(pod + " has reloaded", [&] {
-        served.lab.kubectl({"exec", pod, "--", "nats-server", "-sl=reload=/var/run/nats/nats.pid"});
-        return served.lab
-            .exec({"kubectl",
-                   "get",
-                   "--raw",
-                   "/api/v1/namespaces/shop/pods/" + pod + ":8222/proxy/varz"})
-            .has(": 77777");
-      });
-    }
-    served.lab.kubectl({"scale", "deployment/natsctl", "--replicas=2"});
+    // Without the temporary Pod, natsctl has no access to the account of the R1 stream.
+    const auto example =
+        *base::read_file(support::in_project("examples/statefulset/network-policy.yml"));
+    served.lab.apply(base::replace_all(example, "key: natsctl/temporary", "key: other"));
+    const auto enforce = [&] {
+      return served.lab.exec({support::in_project("tests/system/kubernetes/enforce-policies")});
+    };
+    const auto enforced = enforce();
+    REQUIRE_MESSAGE(enforced.exit_code == 0, enforced.text);
+    const std::jthread network_plugin([&](const std::stop_token& stop) {
+      while (base::current_clock().wait(std::chrono::seconds(2), stop))
+        enforce();
+    });
+
+    REQUIRE(served.helm_upgrade("container: { env: { GOMEMLIMIT: 1GiB } }").exit_code == 0);
+    std::string reason;
+    Served::until("the reason names the policy", [&] {
+      return (reason = served.annotation("reason")).find("NetworkPolicy") != std::string::npos;
+    });
+    CHECK_MESSAGE(reason.find("natsctl/temporary") != std::string::npos, reason);
+    CHECK(served.uids() == before);
+    served.lab.apply(example);
     served.wait();
-    CHECK(count_replaced(before, served) == 1);
-    CHECK(served.uids().at("nats-2") != before.at("nats-2"));
+    CHECK(count_replaced(before, served) == 3);
     served.check_nothing_lost_or_left();
   }
 

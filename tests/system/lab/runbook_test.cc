@@ -23,7 +23,8 @@ std::string server_logs_of(const lab::Cluster& cluster) {
 }  // namespace
 
 TEST_SUITE("runbook: hosts behind ssh") {
-  TEST_CASE("the runbook commands upgrade three hosts, and roll one of them back") {
+  TEST_CASE(
+      "the pasted runbook upgrades three hosts, rolls back a crashed server, and undoes it all") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();
     const auto old_version = cluster.version(1);
@@ -31,10 +32,11 @@ TEST_SUITE("runbook: hosts behind ssh") {
     CAPTURE(runbook.text);
     REQUIRE(runbook.exit_code == 0);
     CHECK(std::ranges::count(runbook.text, '\n') <= 150);
+    // Reads the script from stdin, where any command could consume the lines that follow it.
     const auto follow = [&](const std::string& script) {
       const auto file = cluster.plan() + ".sh";
       REQUIRE(base::write_file(file, script));
-      const auto result = cluster.run({"/bin/bash", "-e", file});
+      const auto result = cluster.run({"/bin/bash", "-c", R"(cat "$0" | bash -e)", file});
       REQUIRE_MESSAGE(result.exit_code == 0, result.text);
     };
     follow(support::script_of_upgrade(runbook.text));
@@ -42,10 +44,22 @@ TEST_SUITE("runbook: hosts behind ssh") {
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.starts(i) == 1);
 
+    // Repeating the preparation must not replace the copy of the previous release.
+    follow(support::script_of_upgrade(runbook.text.substr(0, runbook.text.find("## Change"))));
+    cluster.on(1,
+               "printf '#!/bin/sh\\nexit 1\\n' | install /dev/stdin /usr/sbin/nats-server\n"
+               "systemctl kill --signal=SIGKILL nats-server\n"
+               "until systemctl status nats-server | grep -q 'repeated too quickly'; do\n"
+               "  systemctl start nats-server || true; done");
     follow(support::script_of_going_back(runbook.text, "B"));
     CHECK(cluster.version(1) == old_version);
     CHECK(cluster.version(0) != old_version);
     CHECK(cluster.on(1, "systemctl is-active nats-server") == "active\n");
+
+    follow(support::script_of_undo(runbook.text));
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      CHECK(cluster.version(i) == old_version);
+    cluster.check_consistent(old_version);
   }
 
   TEST_CASE(

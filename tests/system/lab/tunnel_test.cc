@@ -138,11 +138,15 @@ system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
     return pid;
   }
 
-  // Each server was started once with the new release, and never again with the old one.
+  // Each server was started once with the new release, and never again with the old one. A second
+  // start is allowed only if natsctl reports it as the workaround for a startup bug in nats-server.
   void check_upgraded() const {
+    const auto started = support::new_server().version + "\n";
     for (const auto& host : names) {
+      auto expected = support::old_server().version + "\n" + started;
+      if (output().find("restarted " + host + " again") != std::string::npos) expected += started;
       CHECK(hosts.on(host, "journalctl -u nats-server -o cat | sed -n 's/.*Version: *//p'") ==
-            fmt::format("{}\n{}\n", support::old_server().version, support::new_server().version));
+            expected);
       CHECK(hosts.on(host, "pgrep -c nats-server") == "1\n");
     }
   }

@@ -50,7 +50,7 @@ TEST_SUITE("checks: versions") {
     CHECK(finds(found_with(ReleaseChange::downgrade), "wrong-playbook", "B"));
     plan.release.version = "2.9.9";
     CHECK(found_with(ReleaseChange::downgrade).empty());
-    CHECK(finds(found_with(ReleaseChange::any), "downgrade"));
+    CHECK(problem_ids(found_with(ReleaseChange::any)) == support::Ids{"downgrade"});
     plan.release.version = "2.9.10";
     CHECK(found_with(ReleaseChange::none).empty());
   }
@@ -78,6 +78,56 @@ TEST_SUITE("checks: versions") {
     steps.list = {make_step("verify", "")};
     CHECK(with_template("nats:2.9.10").empty());
     CHECK(with_template("nats:2.9.9") == support::Ids{"pending-release"});
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "an older Pod template is a risk unless it reverts an unfinished rollout") {
+    release_change = playbook::ReleaseChange::none;
+    plan.release = {.version = "2.9.9", .binary = {}, .sha256 = {}, .image = "nats:2.9.9"};
+    for (const auto* node : {"A", "B"})
+      host(node).state.next_image = plan.release.image;
+    CHECK(problem_ids(findings(checks::check_release_change)) == support::Ids{"downgrade"});
+    SUBCASE("a Pod still runs that version") {
+      cluster.change("A", [](auto& server) { server.version = "2.9.9"; });
+    }
+    SUBCASE("the run of the rollout is taken over") {
+      plan.policy.accept.add("unfinished-run:20270101-121003-demo");
+    }
+    CHECK(findings(checks::check_release_change).empty());
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "requests that 2.12 will reject are found in the logs of 2.11") {
+    const std::string started = "[7] [INF] Starting nats-server\n";
+    const std::string warning =
+        "[7] [WRN] 10.0.0.9:5 - cid:9 - Invalid JetStream request 'APP > "
+        "$JS.API.CONSUMER.CREATE.ORDERS.x': json: unknown field \"rate_limit\"\n";
+    enable_jetstream(*this);
+    plan.release.version = "2.12.15";
+    const auto found_with = [&](const std::string& version, const std::string& log) {
+      for (const auto* node : {"A", "B"}) {
+        cluster.change(node, [&](auto& server) { server.version = version; });
+        host(node).outcome = {1, ""};  // it has no log file
+        host(node).output = log;
+      }
+      return findings(checks::check_invalid_requests);
+    };
+    CHECK(finds(found_with("2.11.17", warning), "invalid-requests", "APP"));
+    CHECK(found_with("2.11.17", started).empty());
+    CHECK(found_with("2.12.3", warning).empty());
+    // A log that is unreadable, incomplete or from an older version proves nothing.
+    for (const auto& found : {found_with("2.11.17", ""), found_with("2.10.27", started)}) {
+      CHECK(finds(found, "strict-api", "A"));
+      CHECK(problem_ids(found).empty());
+    }
+
+    SUBCASE("the target accepts them") {
+      plan.release.version = "2.11.18";
+    }
+    SUBCASE("the config keeps accepting them") {
+      for (const auto& node : plan.nodes)
+        dir.file(node.name + ".conf", config_of(node) + "jetstream { strict: false }");
+    }
+    CHECK(found_with("2.11.17", warning).empty());
   }
 
   TEST_CASE_FIXTURE(CheckFixture, "a config that the running binary rejects is a risk") {

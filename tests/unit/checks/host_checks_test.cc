@@ -3,8 +3,10 @@
 
 #include "actions/common/server.h"
 #include "base/contains.h"
+#include "base/files.h"
 #include "checks/cluster_checks.h"
 #include "platform/platform.h"
+#include "release/release_download.h"
 #include "tests/support/findings.h"
 #include "tests/support/ports.h"
 #include "tests/support/wire.h"
@@ -14,6 +16,7 @@
 #include <memory>
 
 #include <doctest/doctest.h>
+#include <elf.h>
 #include <fmt/core.h>
 
 TEST_SUITE("checks: hosts") {
@@ -153,6 +156,21 @@ TEST_SUITE("checks: hosts") {
       before.plan.release.binary = before.dir.file("text", "text");
     }
     CHECK(problem_ids(before.findings(checks::check_binary)) == Ids{"wrong-release"});
+  }
+
+  TEST_CASE("a binary that cannot run here must suit the hosts") {
+    CheckFixture before;
+    const bool is_arm = release::this_platform().arch == "arm64";
+    auto header = base::read_file(before.plan.release.binary)->substr(0, sizeof(Elf64_Ehdr));
+    header[offsetof(Elf64_Ehdr, e_machine)] = static_cast<char>(is_arm ? EM_X86_64 : EM_AARCH64);
+    before.plan.release.binary = before.dir.file("other-cpu", header);
+    before.host("A").state.arch = is_arm ? "amd64" : "arm64";
+    before.host("B").state.arch = release::this_platform().arch;
+    const auto found = before.findings(checks::check_binary);
+    CHECK(support::finds(found, "wrong-release", "B"));
+    CHECK_FALSE(support::finds(found, "wrong-release", "A"));
+    before.host("B").state.arch = before.host("A").state.arch;
+    CHECK(problem_ids(before.findings(checks::check_binary)).empty());
   }
 
   TEST_CASE("a lame duck duration above the plan's is reported and waited for") {

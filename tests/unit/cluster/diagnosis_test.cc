@@ -130,6 +130,16 @@ TEST_SUITE("cluster: diagnosis") {
     CHECK_FALSE(diagnosis().is_at_fault());
   }
 
+  TEST_CASE_FIXTURE(DiagnosisFixture, "a stream that a reload has stopped is not catching up") {
+    fail_healthz("JetStream stream 'APP > ORDERS' is not current: stream node missing");
+    auto snapshot = now();
+    auto& varz = *snapshot.nodes.at("D").varz;
+    varz.config_load_time = varz.start;
+    CHECK(cluster::diagnose(snapshot, "D").is_transient());
+    varz.config_load_time += std::chrono::minutes(1);
+    CHECK(cluster::diagnose(snapshot, "D").health == Health::unhealthy);
+  }
+
   TEST_CASE("the journal can restore a health from its name") {
     for (const auto health : {Health::down, Health::jetstream_disabled, Health::healthy})
       CHECK(cluster::parse_health(name_of(health)) == health);

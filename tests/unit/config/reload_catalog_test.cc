@@ -193,6 +193,18 @@ TEST_SUITE("config: reload catalog") {
           next);
   }
 
+  TEST_CASE("before 2.11.4, a discovered gateway gets a new certificate only by a restart") {
+    const auto restarts = [](const nats::Version& version, bool has_discovered_gateways) {
+      const rules::ReloadFacts facts{.version = version,
+                                     .changes = {{"gateway.tls.cert_file"}},
+                                     .has_discovered_gateways = has_discovered_gateways};
+      return !rules::predict_reload(rules::built_in_rules(), facts).restart_reasons.empty();
+    };
+    CHECK(restarts({2, 10, 27}, true));
+    CHECK_FALSE(restarts({2, 10, 27}, false));
+    CHECK_FALSE(restarts({2, 11, 4}, true));
+  }
+
   TEST_CASE("only changes that affect connected clients have a caveat") {
     CHECK(predict("2.14.5", {}, support::server_config("max_payload: 8MB")).caveats.size() == 1);
     CHECK(predict("2.14.5", {}, support::server_config("ping_max: 3")).caveats.empty());

@@ -204,6 +204,22 @@ TEST_SUITE("controller: decisions") {
 }
 
 TEST_SUITE("controller: admission") {
+  TEST_CASE_FIXTURE(Namespace,
+                    "rollingUpdate is removed only from a joining OnDelete StatefulSet") {
+    const auto is_patched = [&](bool has_label, const std::string& strategy) {
+      const auto response = review(fmt::format(
+          R"("name":"new","object":{{"metadata":{{"labels":{{"natsctl/controller":"{}"}}}},"spec":{{"updateStrategy":{{{}}}}}}})",
+          has_label,
+          strategy));
+      CHECK(response["allowed"].boolean());
+      return response.find("patch") != nullptr;
+    };
+    CHECK(is_patched(true, R"("type":"OnDelete","rollingUpdate":{"partition":0})"));
+    CHECK_FALSE(is_patched(false, R"("type":"OnDelete","rollingUpdate":{"partition":0})"));
+    CHECK_FALSE(is_patched(true, R"("type":"RollingUpdate","rollingUpdate":{"partition":0})"));
+    CHECK_FALSE(is_patched(true, R"("type":"OnDelete")"));
+  }
+
   TEST_CASE_FIXTURE(Namespace, "an eviction waits until its Pod is prepared") {
     CHECK_FALSE(admits("nats-0"));
     CHECK_FALSE(admits("nats-1"));

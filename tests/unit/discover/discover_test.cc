@@ -254,6 +254,14 @@ TEST_SUITE("discover: discover") {
     CHECK(found.plan.temp_node);
   }
 
+  TEST_CASE("a server without a cluster block belongs to the cluster that its gateway names") {
+    auto lone = server("w", 0);
+    lone.varz.cluster = {};
+    lone.varz.gateway = base::Json::object({{"name", "west"}});
+    CHECK(discover::discover({lone, server("b", 100)}, to()).plan.cluster_of("w") == "west");
+    CHECK(discover::discover({lone}, to()).plan.cluster == "west");
+  }
+
   TEST_CASE("no servers yield no plan") {
     CHECK(discover::discover({}, to()).plan.nodes.empty());
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "findings/not_checked.h"
 #include "output/event_format.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
@@ -253,6 +254,15 @@ TEST_CASE("the JUnit report counts failed and unstarted steps") {
   CHECK(has(bad, "failures=\"1\""));
   CHECK(has(bad, "<skipped/>"));
   CHECK(has(bad, "name=\"a &lt; b\""));
+}
+
+TEST_CASE("what was not tested is reported as skipped, not as passed") {
+  const findings::Findings untested = {findings::kPartNotRehearsed.at({}, "No MQTT clients.")};
+  const auto junit = output::junit_report(upgraded(), "s", untested);
+  CHECK(has(junit, "skipped=\"1\""));
+  CHECK(has(junit, "<skipped message=\"No MQTT clients.\"/>"));
+  CHECK(has(output::markdown_summary(upgraded(), "s", 0, untested), "skipped: No MQTT clients."));
+  CHECK(has(output::junit_report(upgraded(), "s"), "skipped=\"0\""));
 }
 
 TEST_CASE("lost probe messages are a failed JUnit case with the message counts") {

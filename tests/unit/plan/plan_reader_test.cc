@@ -238,6 +238,59 @@ hooks: { before_node: "echo ${X} {node}" }
   }
 }
 
+TEST_SUITE("plan: short plans") {
+  const std::string kShort =
+      "apiVersion: natsctl/v1\nkind: ClusterPlan\n"
+      "discover: { ssh: [h1, h2], ssh_config: ssh.conf, sudo: true }\n";
+
+  TEST_CASE("a plan needs only the location of the servers") {
+    const auto [plan, problems] = read(kShort + "hooks: { after_node: 'echo {release.version}' }");
+    REQUIRE_MESSAGE(plan, problems);
+    CHECK(plan->release.version.empty());
+    const auto where = plan::parse_discovery("/cluster/plan.yaml", kShort);
+    REQUIRE(where);
+    CHECK(where->hosts == std::vector<std::string>{"h1", "h2"});
+    CHECK(where->ssh_config == "/cluster/ssh.conf");
+    CHECK(where->sudo);
+    CHECK_FALSE(plan::parse_discovery("/cluster/plan.yaml", kRight));
+  }
+
+  TEST_CASE("a plan has either the location or the nodes, and a binary needs a version") {
+    const auto reports = [](const std::string& text, const std::string& problem) {
+      return read(text).problems.find(problem) != std::string::npos;
+    };
+    CHECK(reports("apiVersion: natsctl/v1\nkind: ClusterPlan\n",
+                  "missing key 'discover' or 'nodes'"));
+    CHECK(reports(kRight + "discover: { ssh: h1 }", "nodes: cannot be combined"));
+    CHECK(reports(kShort + "defaults: { config: a.conf }", "defaults: cannot be combined"));
+    CHECK(reports(kShort + "release: { binary: nats-server }", "requires release.version"));
+  }
+
+  TEST_CASE("the keys of a short plan apply to the discovered plan, whose values stay literal") {
+    auto discovered = *read(kRight).plan;
+    discovered.nodes[0].args = {"${HOME}", "{node}"};
+    const auto completed = [&](const std::string& keys) {
+      base::Problems problems;
+      const auto plan =
+          plan::complete_plan("/cluster/plan.yaml", kShort + keys, discovered, problems);
+      REQUIRE_MESSAGE(plan, base::to_text(problems));
+      return *plan;
+    };
+    CHECK(completed("") == discovered);
+
+    const auto changed = completed("policy: { drain: { grace: 5s } }\ntemp_node: { use: always }");
+    CHECK(changed.nodes == discovered.nodes);
+    CHECK(changed.policy.drain.grace == 5s);
+    CHECK(changed.policy.drain.duration == 30s);
+    CHECK(changed.temp_node->use == plan::TempNode::Use::always);
+    CHECK(changed.temp_node->node == discovered.temp_node->node);
+
+    const auto without_a = completed("excluded_servers: [A]");
+    CHECK_FALSE(without_a.is_member("A"));
+    CHECK(without_a.temp_node->copy_from == "B");
+  }
+}
+
 TEST_SUITE("plan: plan errors") {
   TEST_CASE("all errors are reported at once with line, column and a suggestion") {
     const auto text = with(
@@ -245,7 +298,6 @@ TEST_SUITE("plan: plan errors") {
         "  versoin: 2.10.29\n",
         with("duration: 30s", "duration: soon", with("client: 127.0.0.1:4333", "client: here")));
     CHECK(read(text).problems ==
-          "/cluster/plan.yaml:4:1: release: missing key 'version'\n"
           "/cluster/plan.yaml:5:3: release: unknown key 'versoin'; did you mean 'version'?\n"
           "/cluster/plan.yaml:6:3: release.binary: unknown variable {release.version}; known "
           "variables: none; double the braces to use them literally\n"

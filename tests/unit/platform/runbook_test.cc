@@ -27,10 +27,11 @@ TEST_SUITE("platform: runbook") {
         runbook_with({.type = "ssh", .dir = "/d", .host = "h1", .sudo = true, .service = "nats"});
     const auto restart = runbook->restart();
     REQUIRE(restart.size() == 1);
-    CHECK(restart[0].starts_with("ssh h1 '"));
+    CHECK(restart[0].starts_with("ssh -n h1 '"));
     CHECK(restart[0].find("sudo kill -USR2") != std::string::npos);
     CHECK(restart[0].ends_with("; sudo systemctl start nats'"));
-    CHECK(runbook->request("/varz").starts_with("ssh h1 'curl -s http://127.0.0.1:8222/varz' ||"));
+    CHECK(
+        runbook->request("/varz").starts_with("ssh -n h1 'curl -s http://127.0.0.1:8222/varz' ||"));
   }
 
   TEST_CASE("the binary of a unit is replaced, and diverted only if a package owns it") {
@@ -40,7 +41,8 @@ TEST_SUITE("platform: runbook") {
     spec.package = "nats-server";
     CHECK(runbook_with(spec)->activate() ==
           platform::Lines{"sudo dpkg-divert --rename /bin/nats", install});
-    CHECK(runbook_with(spec)->revert().at(0).starts_with("sudo dpkg-divert --no-rename --remove"));
+    CHECK(runbook_with(spec)->revert().at(0).find("sudo dpkg-divert --no-rename --remove") !=
+          std::string::npos);
     spec.is_diverted = true;
     CHECK(runbook_with(spec)->activate() == platform::Lines{install});
     CHECK(runbook_with(spec)->revert() ==

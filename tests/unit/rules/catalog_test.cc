@@ -46,6 +46,8 @@ TEST_SUITE("rules: catalog") {
   TEST_CASE("a series missing from the catalog is a risk, but a later patch release is not") {
     CHECK(verdict(core("2.15.1", "3.0.0"), "unknown-release") == "risk");
     CHECK(verdict(core("2.12.15", "2.13.0"), "unknown-release") == "risk");
+    CHECK(verdict(core("2.99.0", "2.15.1"), "unknown-release") == "risk");
+    CHECK(verdict(core("2.15.40", "2.15.1"), "unknown-release") == "");
     CHECK(verdict(core("2.15.1", "2.15.40"), "unknown-release") == "");
     CHECK(verdict(core("3.0.0", "3.0.0"), "unknown-release") == "");
   }

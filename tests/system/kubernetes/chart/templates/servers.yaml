@@ -8,6 +8,9 @@ lame_duck_grace_period: 10s
 {{- if .Values.config.jetstream.enabled }}
 jetstream: { store_dir: /data, max_memory_store: 0, max_file_store: 1000000000 }
 {{- end }}
+{{- if .Values.config.nats.tls.enabled }}
+tls: { cert_file: /etc/nats-certs/nats/tls.crt, key_file: /etc/nats-certs/nats/tls.key }
+{{- end }}
 cluster:
   name: nats
   port: 6222
@@ -39,6 +42,9 @@ volumeMounts:
 - { name: config, mountPath: /etc/nats-config }
 - { name: pid, mountPath: /var/run/nats }
 - { name: nats-js, mountPath: /data }
+{{- if .Values.config.nats.tls.enabled }}
+- { name: nats-tls, mountPath: /etc/nats-certs/nats }
+{{- end }}
 {{- end }}
 
 {{- define "statefulset" }}
@@ -61,7 +67,12 @@ spec:
       shareProcessNamespace: true
       enableServiceLinks: false
       containers: [{{ mergeOverwrite (include "server" . | fromYaml) .Values.container.merge | toJson }}]
-      volumes: [{ name: config, configMap: { name: nats-config } }, { name: pid, emptyDir: {} }]
+      volumes:
+      - { name: config, configMap: { name: nats-config } }
+      - { name: pid, emptyDir: {} }
+      {{- if .Values.config.nats.tls.enabled }}
+      - { name: nats-tls, secret: { secretName: {{ .Values.config.nats.tls.secretName }} } }
+      {{- end }}
   volumeClaimTemplates:
   - { metadata: { name: nats-js }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }
 {{- end }}
