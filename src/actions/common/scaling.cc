@@ -207,6 +207,10 @@ Result<Failures> scale_groups(Context& context, const GroupKeys& keys, base::nan
 }
 
 // With two or more replicas in both states, no server can lead without a vote.
+//
+// The new replicas need a snapshot too: up to 2.12.2, a server that crashes forgets a stream that was
+// both created and updated since its last snapshot (nats-server commit bb161ea17; seen with 2.11.17).
+// That loses no messages, so only a missing snapshot on the original server counts as a failure.
 Result<Failures> persist_replica_counts(Context& context,
                                         const GroupKeys& keys,
                                         base::nanoseconds timeout) {
@@ -220,6 +224,8 @@ Result<Failures> persist_replica_counts(Context& context,
     const auto& replicas = groups.at(key).replicas;
     node_by_key[key] = replicas.size() == 1 ? replicas.front().node : original.leader;
     nodes.insert(node_by_key[key]);
+    for (const auto& replica : replicas)
+      nodes.insert(replica.node);
   }
 
   const auto unconfirmed = TRY(take_meta_snapshots(context, std::move(nodes), timeout));
