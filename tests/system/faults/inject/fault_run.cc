@@ -152,6 +152,7 @@ class FaultRun {
         wait_for_second();
         active_faults_.clear();  // repairs the causes
         end_disturbances();
+        accepts_missing_clients_ |= has_fault_hidden_clients();
       }
     }
     wait_for_second();
@@ -172,6 +173,15 @@ class FaultRun {
     return last_text_.empty() ? base::split(base::trim(errors), '\n').back() : last_text_;
   }
 
+  // No repair brings back the client list of a server that was disturbed while it was drained. The
+  // operator has to check the applications and accept the risk.
+  bool has_fault_hidden_clients() const {
+    return std::ranges::any_of(result_.disturbances, [&](const auto& disturbance) {
+      return last_text_.find(": " + disturbance.node + " did not list its clients") !=
+             std::string::npos;
+    });
+  }
+
   base::Result<void> prepare() {
     for (auto at = pending_.begin(); at != pending_.end();) {
       const auto& kind = find_kind((*at)->kind);
@@ -185,7 +195,10 @@ class FaultRun {
   fs::path plan_file() const { return sandbox_.directory / "upgrade.yaml"; }
 
   std::vector<std::string> upgrade_arguments(const fs::path& state) const {
-    return {"--state-dir", state.string(), "upgrade", "--yes", plan_file().string()};
+    std::vector<std::string> arguments = {
+        "--state-dir", state.string(), "upgrade", "--yes", plan_file().string()};
+    if (accepts_missing_clients_) arguments.emplace_back("--accept=missing-clients");
+    return arguments;
   }
 
   // Returns the newest run that can be resumed; empty: none.
@@ -356,6 +369,7 @@ class FaultRun {
   std::list<InjectedFault> active_faults_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;
+  bool accepts_missing_clients_ = false;
   std::string last_text_;  // of the last event that had one
   std::atomic<int> second_code_ = 0;
   std::jthread second_;
