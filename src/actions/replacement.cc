@@ -56,6 +56,7 @@ class Evacuation {
 
   Result<void> run() {
     TRY(check_sources());
+    const cluster::Poller::ScalingGuard guard(context_.poller);
     base::Wait wait{.interval = std::chrono::milliseconds(200)};
     TRY(context_.wait_until(wait, [&] { return advance(wait.progress); }));
     if (requested_.empty()) return {};

@@ -117,6 +117,13 @@ inline constexpr Change kRecoversFinalCount212{2, 12, 2};
 inline constexpr Change kReplaysOldCount211{2, 11, 11};
 inline constexpr Change kReplaysOldCount212{2, 12, 2};
 inline constexpr Change kStartsWithCurrentCount{2, 15, 0};
+// In these versions, /healthz deletes and recreates a replica whose Raft node is not the assigned
+// one. That is briefly true while an R1 consumer gets more replicas, so a request at that moment
+// erases the consumer's acks.
+// Source: server/jetstream_cluster.go, isConsumerHealthy; commits 7e3f3f490 and f419a94a4; seen
+// with 2.10.29.
+inline constexpr Change kHealthCheckResetsReplicas{2, 9, 17};
+inline constexpr Change kHealthCheckOnlyReports{2, 11, 5};
 // From 2.12.5, meta group snapshots are written in the background. A bug in that version omits the
 // consumers of updated streams from the snapshots; 2.12.6 fixes it. Source: PR 7939.
 inline constexpr Change kAsyncMetaSnapshots{2, 12, 5};

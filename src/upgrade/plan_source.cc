@@ -300,25 +300,29 @@ bool PlanSource::is_file() const {
 
 namespace {
 
+// Returns what is wrong with the options that say where the servers are, or an empty string.
+std::string find_location_error(const Settings& settings, const PlanSource& source) {
+  if (source.locations.empty() && platform::is_empty(source.search) &&
+      settings.auth.context.empty() && settings.system.context.empty()) {
+    return "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
+           "--compose, --container, --statefulset or --context";
+  }
+  if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
+    return "--namespace, --kube-context and --kubeconfig require --statefulset";
+  // A run's arguments appear in its journal and its summary (I21).
+  if (std::ranges::any_of(source.locations, url_has_credentials)) {
+    return "a URL must not contain credentials, which other local users could see.\nUse --user "
+           "with "
+           "$NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.";
+  }
+  return {};
+}
+
 LoadedPlan discover_servers(const Settings& settings,
                             const PlanSource& source,
                             const fs::path& file) {
-  if (source.locations.empty() && platform::is_empty(source.search) &&
-      settings.auth.context.empty() && settings.system.context.empty()) {
-    output::print_error(
-        "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
-        "--compose, --container, --statefulset or --context");
-    return {.exit_code = run::kUsageError};
-  }
-  if (has_kubernetes_options(source.search) && source.search.stateful_set.empty()) {
-    output::print_error("--namespace, --kube-context and --kubeconfig require --statefulset");
-    return {.exit_code = run::kUsageError};
-  }
-  // A run's arguments appear in its journal and its summary (I21).
-  if (std::ranges::any_of(source.locations, url_has_credentials)) {
-    output::print_error(
-        "a URL must not contain credentials, which other local users could see.\nUse --user with "
-        "$NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.");
+  if (const auto error = find_location_error(settings, source); !error.empty()) {
+    output::print_error(error);
     return {.exit_code = run::kUsageError};
   }
   if (const auto found = platform::check_required_tools(source.search); !found)

@@ -76,6 +76,7 @@ Result<Failures> set_replica_counts(Context& context,
     const auto& original = context.scaled.at(key);
     return original.group.consumer.empty() && original.has_grown() != is_restore;
   });
+  const cluster::Poller::ScalingGuard guard(context.poller);
   auto failures =
       TRY(retry_for_groups(context,
                            {is_restore ? "restoring replicas" : "changing replica counts",

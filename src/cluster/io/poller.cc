@@ -10,6 +10,7 @@
 #include "cluster/io/temp_node_monitoring_client.h"
 #include "cluster/raft_groups.h"
 #include "cluster/temp_node_access.h"
+#include "rules/changes.h"
 
 #include <algorithm>
 #include <condition_variable>
@@ -85,6 +86,11 @@ void remove_jetstream(Sample& sample) {
     sample.healthz = nats::Healthz{.status = "ok"};
 }
 
+bool may_reset_replicas(const std::optional<Sample>& sample) {
+  return sample && sample->varz && rules::kHealthCheckResetsReplicas.is_in(sample->varz->version) &&
+         rules::kHealthCheckOnlyReports.is_missing_in(sample->varz->version);
+}
+
 base::Json connz_options() {
   return base::Json::object({{"auth", true}});
 }
@@ -118,6 +124,7 @@ struct Poller::State {
   base::nanoseconds kept_for{};
   bool is_stopping = false;
   bool ignores_jetstream = false;
+  int scaling_guards = 0;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
   std::uint64_t leader_wakeups = 0;
@@ -220,9 +227,12 @@ struct Poller::State {
     follower_wakeup.notify_one();
     const auto connections =
         pollers.size() > kMaxNodesWithSeveralConnections ? Connections::one : Connections::several;
+    const auto health = scaling_guards > 0 && may_reset_replicas(poller.latest)
+                            ? HealthCheck::server_only
+                            : HealthCheck::full;
     lock.unlock();
-    auto sample =
-        cluster::take_sample(*poller.server, poller.node.name, poller.history, clock, connections);
+    auto sample = cluster::take_sample(
+        *poller.server, poller.node.name, poller.history, clock, {connections, health});
     lock.lock();
     --busy;
     poller.is_polling = false;
@@ -362,6 +372,16 @@ Snapshot Poller::fetch(const Freshness& freshness) {
 void Poller::ignore_jetstream(bool is_ignored) {
   const std::lock_guard lock(state_->mutex);
   state_->ignores_jetstream = is_ignored;
+}
+
+Poller::ScalingGuard::ScalingGuard(Poller& poller) : poller_(poller) {
+  const std::lock_guard lock(poller_.state_->mutex);
+  ++poller_.state_->scaling_guards;
+}
+
+Poller::ScalingGuard::~ScalingGuard() {
+  const std::lock_guard lock(poller_.state_->mutex);
+  --poller_.state_->scaling_guards;
 }
 
 base::Result<base::Json> Poller::request(const std::string& node,

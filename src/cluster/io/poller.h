@@ -62,6 +62,21 @@ class Poller {
   // without JetStream. See playbook::Steps::toggles_jetstream.
   void ignore_jetstream(bool is_ignored);
 
+  // Hold one while streams or consumers get new replicas. Some versions erase a consumer if /healthz
+  // checks it at that moment (rules::kHealthCheckResetsReplicas). Until the guard is destroyed, polls
+  // ask a healthy server of such a version only for its own health, without streams and consumers.
+  // Call fetch() before the change, so that no earlier request is still in flight.
+  class ScalingGuard {
+   public:
+    explicit ScalingGuard(Poller& poller);
+    ScalingGuard(const ScalingGuard&) = delete;
+    ScalingGuard& operator=(const ScalingGuard&) = delete;
+    ~ScalingGuard();
+
+   private:
+    Poller& poller_;
+  };
+
   // Fetches all clients of a polled node. A sample contains only the first few.
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
                                                     Subjects subjects = Subjects::omit) const;

@@ -196,13 +196,9 @@ class Poll {
   Poll(MonitoringClient& server,
        SampleHistory& history,
        const base::Clock& clock,
-       Connections connections,
+       PollOptions options,
        Scope scope)
-      : server_(server),
-        history_(history),
-        clock_(clock),
-        connections_(connections),
-        scope_(scope) {}
+      : server_(server), history_(history), clock_(clock), options_(options), scope_(scope) {}
 
   Sample run() {
     send_ahead();
@@ -230,7 +226,7 @@ class Poll {
   }
 
   void send_ahead() {
-    if (connections_ == Connections::one || outline_.server_id.empty() ||
+    if (options_.connections == Connections::one || outline_.server_id.empty() ||
         history_.round_trip < kMinDistantRoundTrip)
       return;
     clients_.send_if(!outline_.reuses_clients);
@@ -267,7 +263,10 @@ class Poll {
     if (!sample_.varz) return is_responding;
     history_.round_trip = std::min(duration, history_.round_trip.value_or(duration));
     const bool is_same_process = sample_.varz->server_id == outline_.server_id;
-    if (!is_same_process) discard_responses();
+    if (!is_same_process) {
+      skips_assets_ = false;
+      discard_responses();
+    }
     sample_.clients = history_.reusable_clients(*sample_.varz, started_);
     outline_ = {.server_id = sample_.varz->server_id,
                 .reuses_clients = sample_.clients.has_value(),
@@ -336,6 +335,12 @@ class Poll {
         *std::move(data), std::min(interval, kMaxJszInterval) * SampleHistory::kBackgroundSlowdown);
   }
 
+  Result<nats::Healthz> fetch_health() const {
+    auto options = Json::object();
+    if (skips_assets_) options.set("js-server-only", true);
+    return fetch_endpoint<nats::Healthz>(server_, MonitoringEndpoint::healthz, options);
+  }
+
   Result<JetStreamSample> fetch_jetstream() const {
     const auto requested = clock_.now();
     auto jsz = TRY(fetch_jsz(server_, jsz_timeout_));
@@ -351,17 +356,19 @@ class Poll {
   MonitoringClient& server_;
   SampleHistory& history_;
   const base::Clock& clock_;
-  const Connections connections_;
+  const PollOptions options_;
   const Scope scope_;
   const base::Time started_ = clock_.now();
   SampleHistory::Outline outline_ = history_.outline;
   std::atomic<base::nanoseconds> jsz_timeout_ = outline_.jsz_timeout;
+  std::atomic<bool> skips_assets_ =
+      options_.health == HealthCheck::server_only && outline_.has_healthy_jetstream;
   Sample sample_;
   bool was_jsz_slow_ = false;
   // Declared last, so that their threads are joined first.
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
-  Query<nats::Healthz> healthz_ = query<nats::Healthz>(MonitoringEndpoint::healthz);
+  Query<nats::Healthz> healthz_{[this] { return fetch_health(); }};
   Query<AuthResults> logins_{[this] { return fetch_auth_results(server_); }};
   Query<nats::Gatewayz> gatewayz_ = query<nats::Gatewayz>(MonitoringEndpoint::gatewayz);
   Query<nats::Leafz> leafz_ = query<nats::Leafz>(MonitoringEndpoint::leafz);
@@ -374,12 +381,12 @@ Sample take_sample(MonitoringClient& server,
                    const std::string& node,
                    SampleHistory& history,
                    const base::Clock& clock,
-                   Connections connections) {
-  Poll poll(server, history, clock, connections, Scope::all);
+                   PollOptions options) {
+  Poll poll(server, history, clock, options, Scope::all);
   auto sample = poll.run();
   if (poll.was_jsz_slow()) {
     const auto jsz_error = sample.error;
-    sample = Poll(server, history, clock, connections, Scope::without_jsz).run();
+    sample = Poll(server, history, clock, options, Scope::without_jsz).run();
     if (sample.error.empty()) sample.error = jsz_error;
   }
   sample.node = node;

@@ -12,6 +12,15 @@ namespace cluster {
 
 enum class Connections { one, several };
 
+// `server_only` skips the streams and consumers in /healthz, provided that the same process was
+// healthy in the previous poll. A server that is recovering is therefore never taken for healthy.
+enum class HealthCheck { full, server_only };
+
+struct PollOptions {
+  Connections connections = Connections::several;
+  HealthCheck health = HealthCheck::full;
+};
+
 // Polls a node once: varz, connz, routez and healthz, plus gatewayz, leafz and jsz if the server
 // uses those features.
 //
@@ -30,6 +39,6 @@ Sample take_sample(MonitoringClient& server,
                    const std::string& node,
                    SampleHistory& history,
                    const base::Clock& clock,
-                   Connections connections = Connections::several);
+                   PollOptions options = {});
 
 }  // namespace cluster

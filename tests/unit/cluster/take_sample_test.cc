@@ -18,11 +18,13 @@ using cluster::MonitoringEndpoint;
 // A server with JetStream that holds its answers back until it has all expected requests.
 struct GatheringServer : cluster::MonitoringClient {
   base::Result<base::Json> request(MonitoringEndpoint endpoint,
-                                   const base::Json&,
+                                   const base::Json& options,
                                    base::nanoseconds) override {
     std::unique_lock lock(mutex);
     threads.insert(std::this_thread::get_id());
     requests.push_back(endpoint);
+    if (endpoint == MonitoringEndpoint::healthz)
+      has_checked_assets = !options["js-server-only"].boolean();
     arrived.notify_all();
     if (!arrived.wait_for(
             lock, std::chrono::seconds(10), [&] { return requests.size() >= expected; }))
@@ -40,10 +42,12 @@ struct GatheringServer : cluster::MonitoringClient {
     expected = at_once;
     history.round_trip = round_trip;
     history.require_jetstream_after(base::Time::max());
-    return take_sample(*this, "A", history, base::current_clock());
+    return take_sample(*this, "A", history, base::current_clock(), {.health = health});
   }
 
   cluster::SampleHistory history;
+  cluster::HealthCheck health = cluster::HealthCheck::full;
+  bool has_checked_assets = false;
   std::string id = "first";
   std::mutex mutex;
   std::condition_variable arrived;
@@ -53,6 +57,21 @@ struct GatheringServer : cluster::MonitoringClient {
 };
 
 }  // namespace
+
+TEST_CASE_FIXTURE(GatheringServer,
+                  "a health check skips the streams only on a process that was healthy before") {
+  const auto checks_assets = [&] {
+    REQUIRE(poll(base::milliseconds(1), 1).error == "");
+    return has_checked_assets;
+  };
+  health = cluster::HealthCheck::server_only;
+  CHECK(checks_assets());
+  CHECK_FALSE(checks_assets());
+  id = "second";
+  CHECK(checks_assets());
+  health = cluster::HealthCheck::full;
+  CHECK(checks_assets());
+}
 
 TEST_CASE_FIXTURE(GatheringServer, "a poll of a distant server takes one round trip") {
   REQUIRE(poll(base::milliseconds(1), 1).error == "");
