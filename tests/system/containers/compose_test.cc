@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Upgrades of projects of the real Compose by an ordinary user, and the everyday commands afterwards.
+#include "base/files.h"
 #include "base/process.h"
+#include "base/text.h"
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
@@ -93,8 +95,29 @@ TEST_SUITE("containers: runbook") {
   TEST_CASE("the runbook of root runs Compose as the user who owns the project") {
     if (!containers::has_compose()) return;
     ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
-    const auto runbook = base::run_command(
-        {{support::in_build("natsctl"), "runbook", project.write_plan(new_server())}});
+    // Root refuses the state directories in the owner's plan.
+    const support::TempDir home;
+    const auto plan =
+        home.file("plan.yaml",
+                  base::replace_all(*base::read_file(project.write_plan(new_server())),
+                                    (project.natsctl.dir() / "state").string(),
+                                    (home / "state").string()));
+    // Compose is a plugin in the owner's home directory, which root looks up in /etc/passwd.
+    const auto users =
+        home.file("passwd",
+                  fmt::format("root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::{}:/bin/sh\n",
+                              project.natsctl.dir().path().string()));
+    const auto run_as_root = [&](std::vector<std::string> argv) {
+      argv.insert(argv.begin(),
+                  {"unshare",
+                   "--mount",
+                   "sh",
+                   "-c",
+                   R"(mount --bind "$0" /etc/passwd && exec "$@")",
+                   users});
+      return base::run_command({argv, std::chrono::minutes(5)});
+    };
+    const auto runbook = run_as_root({support::in_build("natsctl"), "runbook", plan});
     REQUIRE(runbook);
     CAPTURE(runbook->output);
     REQUIRE(runbook->ok());
@@ -102,8 +125,8 @@ TEST_SUITE("containers: runbook") {
       if (line.find(" compose -p ") != std::string::npos)
         CHECK_MESSAGE(line.find("--reuid=65534") != std::string::npos, line);
     }
-    const auto followed = base::run_command(
-        {{"bash", "-ec", support::script_of_upgrade(runbook->output)}, std::chrono::minutes(5)});
+    CHECK(runbook->output.find("compose-unavailable") == std::string::npos);
+    const auto followed = run_as_root({"bash", "-ec", support::script_of_upgrade(runbook->output)});
     REQUIRE(followed);
     CHECK_MESSAGE(followed->ok(), followed->output);
     project.check_is_settled_on(new_server());

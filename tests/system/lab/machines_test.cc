@@ -244,8 +244,8 @@ TEST_SUITE("lab: machines") {
           "root:nats 640\nroot:root 600\n");
 
     operators.edit("lame_duck_duration: 30s", "lame_duck_duration: 31s");
-    require_success(
-        site.killed_and_repeated(operators.command(), "h1,h2,h3", "install-config ", 3));
+    require_success(site.killed_and_repeated(
+        operators.command(), "h1,h2,h3", "install-config        started", 2));
 
     operators.edit("first-word", "second-word");
     require_success(site.natsctl(operators.command()));
