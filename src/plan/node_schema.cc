@@ -266,6 +266,9 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
 
 void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
   set_node_variable(yaml, source);
+  // A node without addresses gets its name when it is placed next to a member.
+  if (!find_field(yaml, "name") && (find_field(yaml, "client") || find_field(yaml, "route")))
+    source.variables.values["node"] = temp.node.name = kTempNodeName;
 
   // A temporary node inherits only the host access from `defaults`. It has no config, args or PID
   // file of its own, and the members' monitoring port is often in use on its host.

@@ -448,10 +448,12 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                                         : read_recorded_cluster(settings, options);
   if (input.failed != run::kSuccess) return input.failed;
 
-  if (options.config.empty() && input.playbook.release != playbook::ReleaseChange::none &&
-      !changes_version(input.plan, input.cluster)) {
+  // A plan without a version falls back to a restart, which must not pass for an upgrade.
+  const bool is_fallback = options.source.playbook.empty() && input.playbook.name == "restart";
+  const bool needs_target = is_fallback || input.playbook.release != playbook::ReleaseChange::none;
+  if (options.config.empty() && needs_target && !changes_version(input.plan, input.cluster)) {
     const auto what = "every server already runs " + input.plan.release.version +
-                      "; pass another version with --to, or a config change with --config";
+                      "; pass --to VERSION, --config FILE or --playbook restart";
     return report_start_failure(options, input.plan, {base::ErrorCode::invalid, what});
   }
 

@@ -221,8 +221,14 @@ TEST_SUITE("e2e: rehearse") {
   TEST_CASE("a rehearsal to the running version does not pass") {
     const Testbed testbed;
     testbed.up();
-    const auto result = testbed.natsctl({"rehearse", testbed.before()});
-    CHECK_MESSAGE(support::ended_with(result, run::Reason::not_rehearsed), result.text);
+    const auto url = "http://127.0.0.1:" + std::to_string(testbed.monitor_port("A"));
+    const auto without_version = testbed.file(
+        "short.yaml",
+        "apiVersion: natsctl/v1\nkind: ClusterPlan\ndiscover: { urls: '" + url + "' }\n");
+    for (const std::string plan : {std::string(testbed.before()), std::string(without_version)}) {
+      const auto result = testbed.natsctl({"rehearse", plan});
+      CHECK_MESSAGE(support::ended_with(result, run::Reason::not_rehearsed), result.text);
+    }
   }
 
   TEST_CASE("slow: a short plan and a snapshot are enough to rehearse a config change") {

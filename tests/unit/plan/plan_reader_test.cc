@@ -8,6 +8,13 @@ using namespace plan_test;
 using namespace std::chrono_literals;
 
 TEST_SUITE("plan: plan reader") {
+  TEST_CASE("a temporary node with addresses gets the default name") {
+    const auto unnamed = read(with("  name: C\n", ""));
+    REQUIRE_MESSAGE(unnamed.plan, unnamed.problems);
+    CHECK(unnamed.plan->temp_node->node.name == "temp");
+    CHECK(unnamed.plan->temp_node->node.executor.dir == "/cluster/state/temp");
+  }
+
   TEST_CASE("a temporary node without addresses runs next to the first member") {
     const auto text =
         with("  name: C\n  client: 127.0.0.1:4444\n  route: 127.0.0.1:6444\n", "  use: auto\n");
