@@ -225,7 +225,7 @@ TEST_SUITE("e2e: rehearse") {
     const auto without_version = testbed.file(
         "short.yaml",
         "apiVersion: natsctl/v1\nkind: ClusterPlan\ndiscover: { urls: '" + url + "' }\n");
-    for (const std::string plan : {std::string(testbed.before()), std::string(without_version)}) {
+    for (const auto& plan : {std::string(testbed.before()), std::string(without_version)}) {
       const auto result = testbed.natsctl({"rehearse", plan});
       CHECK_MESSAGE(support::ended_with(result, run::Reason::not_rehearsed), result.text);
     }

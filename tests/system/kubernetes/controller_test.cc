@@ -676,7 +676,8 @@ TEST_SUITE("kubernetes: controller") {
     served.lab.apply(example);
     served.wait();
     CHECK(count_replaced(before, served) == 3);
-    served.check_nothing_lost_or_left();
+    const auto pause = served.check_nothing_lost_or_left();
+    MESSAGE("longest pause of the R1 and R3 streams in seconds: ", pause);
   }
 
   TEST_CASE("a scale-down from five Pods to three removes no Pod that still has streams") {
