@@ -116,13 +116,14 @@ class ReplacementCheck {
     found_.push_back(kStillReferenced.at(names_.leaving, what));
   }
 
-  // Returns `name` and the other missing peers, which a repair must remove at the same time.
-  std::string missing_peers(const std::string& name) const {
+  // Names the other missing peers too, because a repair must remove all of them at once.
+  std::string missing_peer_remedy(const std::string& name) const {
     auto list = name;
     for (const auto& gone : cluster::peers_outside_of(input_.now)) {
       if (!gone.is_named(name) && !input_.plan.is_member(gone.label())) list += "," + gone.label();
     }
-    return list;
+    return platform::missing_server_remedy(input_.plan) +
+           " If the server is permanently gone, use natsctl repair --remove-peer " + list + ".";
   }
 
   void check_other_peers() {
@@ -131,9 +132,7 @@ class ReplacementCheck {
           !input_.plan.is_member(gone.label()))
         refuse(gone.label(),
                "This meta group peer is not running.",
-               platform::missing_server_remedy(input_.plan) +
-                   " If the server is permanently gone, use natsctl repair --remove-peer " +
-                   missing_peers(gone.label()) + ".");
+               missing_peer_remedy(gone.label()));
     }
   }
 
@@ -154,9 +153,7 @@ class ReplacementCheck {
     if (may_hold_streams)
       refuse(names_.leaving,
              "The server is down and may still hold streams.",
-             platform::missing_server_remedy(input_.plan) +
-                 " If the server is permanently gone, use natsctl repair --remove-peer " +
-                 missing_peers(names_.leaving) + ".");
+             missing_peer_remedy(names_.leaving));
 
     add_cleanup_note("Remove " + names_.leaving +
                      " from the other servers' routes and from your client URLs.");
