@@ -16,7 +16,7 @@ help: ## List the targets
 	@echo "The test targets install missing packages, and download nats-server."
 
 demo: ## Upgrade a core NATS and a JetStream cluster under traffic
-	@[ -x build/natsctl ] || echo "The demo first compiles natsctl: about $$((10 / $$(nproc) + 1)) min on $$(nproc) cores, only this once."
+	@[ -x build/natsctl ] || echo "Building natsctl first, which takes about $$((10 / $$(nproc) + 1)) min on $$(nproc) cores."
 	@$(MAKE) -s build/build.ninja
 	@$(BUILD) demo-orders
 	@examples/demo

@@ -36,10 +36,6 @@ steps:
   - verify
   - rebalance-clients                                              # restarts leave clients unevenly distributed
 
-# Runs after the first server to verify that no data was lost and no deleted data reappeared.
-canary:
-  - wait: { gate: no-data-lost }
-
 # Rolls a failed node back to its previous release.
 recover:
   - revert-release
@@ -47,10 +43,7 @@ recover:
 
 # The other gates are in common/gates.yaml.
 gates:
-  no-data-lost:
-    all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, no-new-auth-failures,
-          jetstream-enabled, meta-leader-agreed, meta-peers-match, raft-groups-have-leader, replicas-complete, replicas-current,
-          no-stream-data-lost, no-consumer-state-lost]
+  canary-healthy:                                                  # a downgrade always has a canary node
     stable_for: 1m                                                 # default for policy.canary.soak
   jetstream-healthy:
     timeout: 1h                                                    # the store is rebuilt

@@ -14,5 +14,4 @@ nodes:
   - { name: b, client: 127.0.0.1:4223, route: 172.20.0.12:6222, monitor: 127.0.0.1:8223, executor: { container: shop-nats-b-1 } }
   - { name: c, client: 127.0.0.1:4224, route: 172.20.0.13:6222, monitor: 127.0.0.1:8224, executor: { container: shop-nats-c-1 } }
 policy:
-  playbook: rolling                    # without a temporary node, which would be a process on this host
   drain: { duration: 2m, grace: 10s }

@@ -36,6 +36,5 @@ temp_node:
   route: 127.0.0.1:6544
 
 policy:
-  playbook: temp-node
   drain: { duration: 2m, grace: 10s }  # the nats-server defaults
   gates: { stable_for: 2s, timeout: 1m }

@@ -18,5 +18,4 @@ nodes:
   - { name: nats-1 }
   - { name: nats-2 }
 policy:
-  playbook: rolling
   drain: { duration: 30s, grace: 10s } # as in the chart

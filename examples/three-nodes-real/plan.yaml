@@ -29,7 +29,6 @@ temp_node:
   route: 127.0.0.1:6241
 
 policy:
-  playbook: temp-node
   drain: { duration: 30s, grace: 2s }  # as in conf/common.conf
   gates: { stable_for: 2s, timeout: 1m }
 

@@ -1,6 +1,11 @@
 # The gates that every playbook can use. A playbook may define additional gates, or override these by name.
 # Gates without stable_for or timeout inherit them from the plan (policy.gates).
 # In a cluster without JetStream, the JetStream conditions pass with a note to that effect.
+temp-node-joined:
+  all: [temp-node-joined, temp-node-advertised, same-auth-config, full-mesh, route-pools-complete, routes-stable, healthz-ok,
+        gateways-connected, meta-peers-match]
+temp-node-removed:    # for `natsctl remove-temp-node`, after which the servers may run any version
+  all: [temp-node-removed, full-mesh, gateways-connected, healthz-ok]
 access-joined:
   all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
   stable_for: 500ms   # the gate before the first stop waits longer
@@ -20,9 +25,25 @@ jetstream-healthy:
 node-recovered:
   all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
         healthz-ok-or-catching-up, jetstream-enabled]
+# Follows the canary nodes (policy.canary).
+canary-healthy:
+  all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, gateways-connected, leafnodes-connected, no-new-auth-failures,
+        jetstream-enabled, meta-leader-agreed, meta-peers-match, raft-groups-have-leader, replicas-complete, replicas-current,
+        no-stream-data-lost, no-consumer-state-lost]
+  stable_for: 2m      # the default for policy.canary.soak
+cluster-healthy:
+  all: [temp-node-removed, on-target-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable, healthz-ok,
+        gateways-connected, leafnodes-connected,
+        jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
+        replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost]
 # For the run in which `natsctl restart` takes a faulty server first. Other servers may still be faulty at the first gate.
 node-restarted:
   all: [identity-matches-plan, in-service]
 cluster-recovered:
   all: [full-mesh, route-pools-complete, healthz-ok, meta-peers-current, raft-groups-have-leader, replicas-current]
   stable_for: 500ms
+# For the local clusters of `natsctl up` and `natsctl rehearse`.
+cluster-up:
+  all: [full-mesh, route-pools-complete, healthz-ok, gateways-connected, meta-leader-agreed, meta-peers-current]
+streams-replicated:
+  all: [raft-groups-have-leader, replicas-complete, replicas-current, sources-followed]

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/common/reconnect_verdict.h"
-#include "actions/common/scaled_group.h"
+#include "actions/clients/reconnect_verdict.h"
+#include "actions/jetstream/scaled_group.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/wait.h"

@@ -8,10 +8,10 @@
 // streams. Just before the last restart, all traffic is on canaries while one old server is still
 // available for comparison.
 #include "actions/action_factories.h"
-#include "actions/common/client_drain.h"
-#include "actions/common/meta_leader.h"
-#include "actions/common/reconnects.h"
-#include "actions/common/replicas.h"
+#include "actions/clients/client_drain.h"
+#include "actions/clients/reconnects.h"
+#include "actions/jetstream/meta_leader.h"
+#include "actions/jetstream/replicas.h"
 #include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
@@ -19,7 +19,7 @@
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
-#include "playbook/large_clusters.h"
+#include "playbook/drain_policy.h"
 #include "playbook/operation_type.h"
 
 #include <algorithm>
@@ -281,7 +281,7 @@ class CanaryStep {
     std::erase_if(suspicions, [&](const Suspicion& suspicion) {
       const auto& finding = suspicion.finding;
       if (!findings::blocks(finding, accepted)) return true;
-      if (finding.id == canary::kLoginRejected.id && are_auth_failures_expected(context_))
+      if (finding.id == canary::kAuthRejected.id && are_auth_failures_expected(context_))
         return true;
       const auto earlier = observer_.investigated.find(finding.subject);
       if (earlier == observer_.investigated.end() || suspicion.verdict == Verdict::regression)

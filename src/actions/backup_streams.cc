@@ -2,9 +2,9 @@
 #include "actions/backup_streams.h"
 
 #include "actions/action_factories.h"
-#include "actions/common/for_each_group.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/for_each_group.h"
+#include "actions/jetstream/replicas.h"
 #include "base/file_name.h"
 #include "base/files.h"
 #include "base/first_few.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/for_each_group.h"
+#include "actions/jetstream/for_each_group.h"
 #include "base/first_few.h"
 #include "cluster/io/leaders.h"
 #include "cluster/io/missing_subscriptions.h"

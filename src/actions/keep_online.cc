@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/meta_snapshot.h"
-#include "actions/common/replica_conflicts.h"
-#include "actions/common/replicas.h"
-#include "actions/common/scaling.h"
+#include "actions/jetstream/meta_snapshot.h"
+#include "actions/jetstream/replica_conflicts.h"
+#include "actions/jetstream/replicas.h"
+#include "actions/jetstream/scaling.h"
 #include "cluster/damage.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/replication.h"
@@ -28,7 +28,7 @@ using cluster::kOnlineReplicas;
 constexpr const char* kNotOnline = "not kept online";
 constexpr const char* kIncompleteCopy = "a new replica is missing messages";
 constexpr const char* kNotRestored = "replica count not restored";
-constexpr auto kCopyPatience =
+constexpr auto kCopyTimeout =
     std::chrono::seconds(5);  // a copy that is current may still be writing
 
 // ---- restore-replicas
@@ -116,7 +116,7 @@ Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& strea
   const auto comparison =
       cluster::compare_streams(context.poller,
                                {&context.plan.policy.accept, &context.before},
-                               kCopyPatience,
+                               kCopyTimeout,
                                [&](const auto& key) { return streams.contains(key); });
   for (const auto& [key, damage] : comparison.damages)
     failures[key] = kIncompleteCopy;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/replicas.h"
 #include "cluster/io/leaders.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"

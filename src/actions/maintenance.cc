@@ -2,9 +2,9 @@
 #include "actions/maintenance.h"
 
 #include "actions/action_factories.h"
-#include "actions/common/lame_duck_mode.h"
-#include "actions/common/lost_raft_responses.h"
+#include "actions/clients/lame_duck_mode.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/lost_raft_responses.h"
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -18,8 +18,8 @@
 
 namespace actions {
 
-const findings::Kind kReleaseChanged(
-    {.id = "release-changed",
+const findings::Kind kVersionChanged(
+    {.id = "version-changed",
      .severity = findings::Severity::error,
      .why = "natsctl has not checked whether it is safe to upgrade to this version.",
      .explanation = "A package manager may upgrade nats-server along with other packages. natsctl "
@@ -84,7 +84,7 @@ Result<void> check_release(Context& context, const plan::Node& node) {
     if (version.empty() || version == context.plan.release.version ||
         (before != context.before.end() && version == before->second.version))
       continue;
-    const auto finding = kReleaseChanged.at(
+    const auto finding = kVersionChanged.at(
         version, fmt::format("The command installed nats-server {} on {}.", version, node.name));
     context.record_findings({finding});
     return Error(ErrorCode::refused, findings::to_line(finding));

@@ -9,6 +9,6 @@ namespace actions {
 
 // Reported when a maintenance command installs an unexpected nats-server version. That version is
 // stored in Finding::subject.
-extern const findings::Kind kReleaseChanged;
+extern const findings::Kind kVersionChanged;
 
 }  // namespace actions

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/clients/lame_duck_mode.h"
 #include "actions/common/best_effort.h"
-#include "actions/common/for_each_group.h"
-#include "actions/common/lame_duck_mode.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/for_each_group.h"
 #include "cluster/consumer_watch.h"
 #include "cluster/io/stream_access.h"
 
@@ -64,14 +64,14 @@ Result<Failures> move_ordered_consumers(Context& context) {
   if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.fetch();
 
   GroupKeys tried;
-  GroupKeys tried_readers;
+  GroupKeys tried_consumers;
   for (int round = 0; round < kMaxRounds; ++round) {
     const auto groups = cluster::raft_groups(now);
     Groups moved;
     for (const auto& [key, group] : ordered_consumers(groups)) {
       // A client that has not received a message yet would restart at a different position.
       const bool has_cursor = round > 0
-                                  ? tried_readers.contains(key)
+                                  ? tried_consumers.contains(key)
                                   : group->replicas.front().consumer->delivered.consumer_seq > 0;
       if (has_cursor && must_move(*group, groups, context.step.node) && access.check(*group) &&
           tried.insert(group->key()).second)
@@ -80,7 +80,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
     if (moved.empty()) break;
 
     for (const auto* group : moved)
-      tried_readers.insert(cluster::stable_consumer_key(*group));
+      tried_consumers.insert(cluster::stable_consumer_key(*group));
     TRY(for_each_group(context,
                        "moving ordered consumers",
                        moved,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/clients/reconnects.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/reconnects.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/replicas.h"
 #include "base/contains.h"
 #include "base/process.h"
 #include "base/text.h"
@@ -37,16 +37,10 @@ Result<void> keep_scaled_streams_flowing(Context& context) {
                                    }});
 }
 
-// ---- soak: observes the upgraded nodes before the next change
-
-Result<base::nanoseconds> soak_time(const plan::Plan& plan, const playbook::Step& step) {
-  const auto argument = step.args.find("for");
-  if (argument == step.args.end()) return plan.policy.canary.soak.value_or(base::nanoseconds{});
-  return base::parse_duration(argument->second);
-}
+// ---- soak: waits for a fixed time
 
 Result<void> wait_for_soak(Context& context) {
-  const auto time = TRY(soak_time(context.plan, context.step));
+  const auto time = TRY(base::parse_duration(context.step.argument("for")));
   const auto end = context.clock.now() + time;
   base::Wait wait{.timeout = time, .interval = std::chrono::seconds(30)};
   const auto count_down = [&] {
@@ -143,13 +137,8 @@ Result<void> wait_until_verified(Context& context) {
 
 constexpr base::nanoseconds kHookTimeout = std::chrono::minutes(10);
 
-std::string read_command_line(const playbook::Step& step) {
-  const auto argument = step.args.find("command");
-  return argument == step.args.end() ? "" : argument->second;
-}
-
 Result<void> run_hook(Context& context) {
-  const auto text = read_command_line(context.step);
+  const auto text = context.step.argument("command");
   if (text.empty()) return Error(ErrorCode::invalid, "run-command has no `command`");
   base::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
   command.environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}};
@@ -171,8 +160,8 @@ Action wait_for_gate() {
 Action soak() {
   return {.name = "soak",
           .apply = wait_for_soak,
-          .manual_commands = [](const Manual& manual, const playbook::Step& step) {
-            const auto time = soak_time(manual.plan, step);
+          .manual_commands = [](const Manual&, const playbook::Step& step) {
+            const auto time = base::parse_duration(step.argument("for"));
             const auto seconds =
                 std::chrono::ceil<std::chrono::seconds>(time ? *time : base::nanoseconds{});
             return Lines{fmt::format("sleep {}", seconds.count())};
@@ -188,7 +177,7 @@ Action run_command() {
           .apply = run_hook,
           .manual_commands = [](const Manual&, const playbook::Step& step) {
             return Lines{"NATSCTL_NODE=" + quoted(step.node) + " sh -c " +
-                         quoted(read_command_line(step))};
+                         quoted(step.argument("command"))};
           }};
 }
 

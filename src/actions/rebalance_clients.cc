@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/clients/client_drain.h"
+#include "actions/clients/reconnects.h"
 #include "actions/common/best_effort.h"
-#include "actions/common/client_drain.h"
-#include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "clients/applications.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"
 #include "cluster/temp_node_access.h"
-#include "playbook/forecast.h"
+#include "playbook/drain_policy.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -36,7 +36,7 @@ constexpr int kMaxRounds = 30;
 constexpr std::size_t kMinStalledRounds = 3;
 constexpr std::size_t kMaxStalledRounds = 8;
 // How many more clients may reconnect to the same server than move to another one.
-constexpr int kMaxFutileMoves = 2;
+constexpr int kMaxReturnedClients = 2;
 
 // Balances one cluster. This is optional, so it stops at the first sign of disruption.
 class Rebalance {
@@ -96,13 +96,13 @@ class Rebalance {
   }
 
   int total_excess(const clients::Load& load) const {
-    return clients::total_of(clients::excess(load, context_.step));
+    return clients::total_of(clients::excess(load));
   }
 
   Result<void> run_round(const clients::Load& load, const clients::Load& previous) {
     const auto closed = list_closed_clients(context_.poller);
     int disconnected = 0;
-    for (const auto& [node, count] : clients::excess(load, context_.step))
+    for (const auto& [node, count] : clients::excess(load))
       disconnected += TRY(move_from(node, count, load.at(node) > previous.at(node), closed));
     if (disconnected > 0) return {};
     return Error(ErrorCode::refused,
@@ -152,11 +152,11 @@ class Rebalance {
   Result<void> move(const std::string& node,
                     const std::vector<nats::ConnInfo>& batch,
                     const clients::Connections& all) {
-    using Demand = clients::ExpectedClients::Demand;
+    using Requirement = clients::ExpectedClients::Requirement;
     std::vector<nats::ConnInfo> clients;
     for (const auto& connection : all)
       clients.push_back(connection.client);
-    TRY(expect_reconnects(context_, batch, clients, Demand::every_instance));
+    TRY(expect_reconnects(context_, batch, clients, Requirement::every_instance));
 
     const auto arrivals = mover_.move(node, batch, all);
     if (!arrivals) return Error(arrivals.error()).in(node);
@@ -167,8 +167,8 @@ class Rebalance {
     }
     if (!mover_.moves_by_rate()) TRY(confirm_reconnects(context_, batch));
 
-    futile_moves_ += arrivals->returned - arrivals->moved;
-    if (futile_moves_ <= kMaxFutileMoves) return {};
+    returned_clients_ += arrivals->returned - arrivals->moved;
+    if (returned_clients_ <= kMaxReturnedClients) return {};
     return Error(ErrorCode::refused,
                  "clients reconnect to the same server, possibly because they have no other URL");
   }
@@ -177,7 +177,7 @@ class Rebalance {
   const std::string cluster_;
   BatchMover mover_{context_};
   std::optional<clients::ExpectedClients> expected_;
-  int futile_moves_ = 0;
+  int returned_clients_ = 0;
 };
 
 // Rebalancing is best effort, but a moved client that fails to authenticate is real impact and

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/for_each_group.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/for_each_group.h"
+#include "actions/jetstream/replicas.h"
 #include "base/text.h"
 #include "cluster/leader_moves.h"
 

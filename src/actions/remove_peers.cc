@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/meta_peers.h"
-#include "actions/common/replicas.h"
-#include "actions/common/scaling.h"
+#include "actions/jetstream/meta_peers.h"
+#include "actions/jetstream/replicas.h"
+#include "actions/jetstream/scaling.h"
 #include "actions/repair_streams.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"

@@ -4,9 +4,9 @@
 #include "actions/action_factories.h"
 #include "actions/backup_streams.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/replica_readings.h"
-#include "actions/common/replicas.h"
-#include "actions/common/scaling.h"
+#include "actions/jetstream/replica_readings.h"
+#include "actions/jetstream/replicas.h"
+#include "actions/jetstream/scaling.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cluster/damage.h"
@@ -120,8 +120,8 @@ class StreamRebuilder {
                                 const cluster::RaftGroupView& consumer) const {
     if (!consumer.may_be_recreated()) {
       TRY(findings::refusal(
-          {cluster::kStreamLost.at(cluster::restart_risk_subject(consumer),
-                                   "The repair deletes this ephemeral consumer.")},
+          {cluster::kMemoryOnlyData.at(cluster::restart_risk_subject(consumer),
+                                       "The repair deletes this ephemeral consumer.")},
           context_.plan.policy.accept));
     }
     const auto deleted = TRY(access.api(consumer))->request(consumer, "DELETE");

@@ -2,12 +2,12 @@
 #include "playbook/replacement.h"
 
 #include "actions/action_factories.h"
-#include "actions/common/lame_duck_mode.h"
-#include "actions/common/meta_peers.h"
-#include "actions/common/reconnects.h"
-#include "actions/common/replica_readings.h"
-#include "actions/common/replicas.h"
+#include "actions/clients/lame_duck_mode.h"
+#include "actions/clients/reconnects.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/meta_peers.h"
+#include "actions/jetstream/replica_readings.h"
+#include "actions/jetstream/replicas.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
@@ -164,11 +164,11 @@ class Evacuation {
     if (time - refused_since_.value_or(time) > 4 * kRepeatAfter)
       return Error(ErrorCode::refused, "cannot move " + refusal_);
     if (!refused_since_) refused_since_ = time;
-    const auto patience = context_.plan.policy.gates.timeout;
-    if (time - progress_at_ <= patience) return {};
+    const auto timeout = context_.plan.policy.gates.timeout;
+    if (time - progress_at_ <= timeout) return {};
     return Error(
         ErrorCode::timeout,
-        fmt::format("no progress for {} while {}", base::format_duration(patience), progress));
+        fmt::format("no progress for {} while {}", base::format_duration(timeout), progress));
   }
 
   Context& context_;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/lame_duck_mode.h"
-#include "actions/common/lost_raft_responses.h"
+#include "actions/clients/lame_duck_mode.h"
+#include "actions/clients/reconnects.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/reconnects.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/lost_raft_responses.h"
 #include "gates/conditions.h"
 
 #include <optional>
@@ -21,9 +21,9 @@ using base::Result;
 
 bool is_restarted(const Context& context, ServerState state) {
   const auto before = context.before.find(context.step.node);
-  const bool goes_back = context.step.is_undo() && before != context.before.end() &&
+  const bool is_revert = context.step.is_undo() && before != context.before.end() &&
                          before->second.version != context.plan.release.version;
-  return state == (goes_back ? ServerState::previous : ServerState::target);
+  return state == (is_revert ? ServerState::previous : ServerState::target);
 }
 
 Result<ActionStatus> probe_restart(Context& context) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/meta_leader.h"
-#include "actions/common/replicas.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/meta_leader.h"
+#include "actions/jetstream/replicas.h"
 #include "base/contains.h"
 #include "cluster/leader_moves.h"
 #include "cluster/restart_risks.h"

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/lame_duck_mode.h"
+#include "actions/clients/lame_duck_mode.h"
+#include "actions/clients/reconnects.h"
 #include "actions/common/manual_commands.h"
-#include "actions/common/reconnects.h"
-#include "actions/common/replicas.h"
 #include "actions/common/route_rejection.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/replicas.h"
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
@@ -87,14 +87,14 @@ Result<void> stage_replacing_other(platform::Executor& executor,
 Result<std::string> stage_temp_release(Context& context, const plan::Node& node) {
   const auto release = TRY(release::release_of_temp(context.plan));
   const auto now = context.poller.fetch(cluster::Freshness::health());
-  const auto* lender = platform::neighbor_of_temp_node(context.plan);
-  const auto* sample = lender ? now.find(lender->name) : nullptr;
+  const auto* neighbor = platform::neighbor_of_temp_node(context.plan);
+  const auto* sample = neighbor ? now.find(neighbor->name) : nullptr;
   if (release::is_complete(release, node) || !sample || !sample->varz) {
     TRY(stage_replacing_other(*TRY(executor_of(context, node.name)), release, node));
     return release.version;
   }
-  const auto facts = TRY(TRY(executor_of(context, lender->name))->facts());
-  if (!facts.running) return Error(ErrorCode::not_found, lender->name + ": no server is running");
+  const auto facts = TRY(TRY(executor_of(context, neighbor->name))->facts());
+  if (!facts.running) return Error(ErrorCode::not_found, neighbor->name + ": no server is running");
   TRY(platform::stage_binary_of_process(node, facts.running->id, sample->varz->version));
   return sample->varz->version;
 }
@@ -146,7 +146,7 @@ Result<void> verify_access(Context& context) {
   const auto now = context.poller.cached();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (cluster::needs_upgraded_leader(context.plan, group, now))
-      found.push_back(cluster::kAcknowledgedMessages.at(
+      found.push_back(cluster::kAckedMessagesRetained.at(
           group.path(), "The stream leader cannot be moved: " + access.error().what + "."));
   }
   return findings::refusal(found, context.plan.policy.accept);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/client_drain.h"
+#include "actions/clients/client_drain.h"
 #include "clients/applications.h"
 #include "cluster/client_library.h"
 
@@ -65,13 +65,8 @@ class ReconnectTest {
   }
 
  private:
-  std::string argument(const std::string& name) const {
-    const auto at = context_.step.args.find(name);
-    return at == context_.step.args.end() ? "" : at->second;
-  }
-
   base::nanoseconds duration_argument(const std::string& name, base::nanoseconds otherwise) const {
-    const auto duration = base::parse_duration(argument(name));
+    const auto duration = base::parse_duration(context_.step.argument(name));
     return duration ? *duration : otherwise;
   }
 
@@ -82,10 +77,10 @@ class ReconnectTest {
   // Returns the oldest connection on a member: a young one may be about to close anyway.
   Result<clients::Connection> choose_connection() const {
     std::optional<clients::Connection> oldest;
-    const auto library = argument("library");
+    const auto library = context_.step.argument("library");
     const auto applications = TRY(clients::list_applications(context_.poller, context_.plan));
     for (const auto& [application, connections] : applications) {
-      if (application.name != argument("application")) continue;
+      if (application.name != context_.step.argument("application")) continue;
       if (!library.empty() && application.library != library) continue;
       for (const auto& connection : connections) {
         if (!context_.plan.is_member(connection.node)) continue;
@@ -141,9 +136,10 @@ class ReconnectTest {
     };
 
     // The timeout is checked against the start of each poll, so a slow poll cannot fail the test.
-    TRY(context_.wait_until({.progress = "waiting for " + argument("application") + " to reconnect",
-                             .interval = kReconnectPollInterval},
-                            is_decided));
+    TRY(context_.wait_until(
+        {.progress = "waiting for " + context_.step.argument("application") + " to reconnect",
+         .interval = kReconnectPollInterval},
+        is_decided));
 
     if (reconnect) return reconnect;
     if (context_.plan.has_unmonitored_servers())

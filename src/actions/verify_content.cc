@@ -2,9 +2,9 @@
 #include "actions/verify_content.h"
 
 #include "actions/action_factories.h"
-#include "actions/common/damaged_leaders.h"
-#include "actions/common/for_each_group.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/damaged_leaders.h"
+#include "actions/jetstream/for_each_group.h"
+#include "actions/jetstream/replicas.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -179,7 +179,7 @@ class ContentVerifier {
     if (lost > 0) {
       const auto what = fmt::format("The stream is missing {} that it had before the upgrade.",
                                     base::count_of(lost, "message"));
-      TRY(findings::refusal({cluster::kDeletedMessages.at(stream.path(), what)}, accepted));
+      TRY(findings::refusal({cluster::kMessagesMissing.at(stream.path(), what)}, accepted));
     }
     removed_ += removed;
     unchanged_ += before.messages.size() - removed;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/reconnects.h"
+#include "actions/clients/reconnects.h"
 
 // wait-for-reconnects: waits for the clients that a restart disconnected, and reports any that are
 // missing. Runs after the restart, because clients that know only this server cannot return sooner.
@@ -9,10 +9,10 @@ namespace actions {
 namespace {
 
 base::Result<void> wait_before_next_member(const Context& context) {
-  const auto are_back = wait_for_reconnects(context);
-  if (!are_back && are_back.error().code == base::ErrorCode::refused)
+  const auto have_reconnected = wait_for_reconnects(context);
+  if (!have_reconnected && have_reconnected.error().code == base::ErrorCode::refused)
     TRY(refuse_if_release_rejects_clients(context));
-  TRY(are_back);
+  TRY(have_reconnected);
   return refuse_if_clients_missing(context);
 }
 

@@ -44,8 +44,8 @@ const findings::Kind kRequestsRejected(
          "For example, error 10025 from 2.12 or later means that a request has an unknown field. "
          "To fix it, upgrade the client library or set `jetstream { strict: false }`."});
 
-const findings::Kind kLoginRejected(
-    {.id = "login-rejected",
+const findings::Kind kAuthRejected(
+    {.id = "auth-rejected",
      .severity = findings::Severity::risk,
      .why = "Once every server is updated, these clients would be unable to connect.",
      .explanation =
@@ -144,7 +144,7 @@ std::optional<std::uint64_t> last_seq_before_run(const cluster::Baseline& before
 
 bool is_regression(const std::string& risk) {
   const auto id = findings::id_of(risk);
-  return id == kRegression.id || id == kLoginRejected.id;
+  return id == kRegression.id || id == kAuthRejected.id;
 }
 
 bool is_traffic_failure(const findings::Finding& finding) {
@@ -157,9 +157,9 @@ std::string kind_of(const nats::LeafInfo& leaf) {
          (leaf.name.empty() ? "" : "/" + cluster::application_name({.name = leaf.name}));
 }
 
-findings::Finding login_rejected(const cluster::Sample& node,
-                                 const std::vector<std::string>& instances) {
-  return kLoginRejected.at(
+findings::Finding describe_auth_rejection(const cluster::Sample& node,
+                                          const std::vector<std::string>& instances) {
+  return kAuthRejected.at(
       node.node,
       fmt::format("On version {}, the server rejects {} with an authentication failure.",
                   node.varz->version,
@@ -197,7 +197,7 @@ void Analysis::observe(const cluster::Snapshot& now,
 
   groups_ = cluster::shared_raft_groups(now);
   count_calls(now);
-  observe_logins(now, before);
+  observe_auth_results(now, before);
   observe_clients(now);
   observe_streams(before);
 }
@@ -268,13 +268,13 @@ Verdict Analysis::verdict_of(const RequestKind& kind, const Requests& requests) 
 
 // ---- Clients
 
-void Analysis::observe_logins(const cluster::Snapshot& now, const cluster::Baseline& before) {
+void Analysis::observe_auth_results(const cluster::Snapshot& now, const cluster::Baseline& before) {
   std::set<std::string> leafs_on_old_servers;
   for (const auto& node : old_servers_) {
     const auto* sample = now.find(node);
     if (!sample) continue;
-    if (sample->logins) {
-      for (const auto& [instance, application] : sample->logins->rejected)
+    if (sample->auth_results) {
+      for (const auto& [instance, application] : sample->auth_results->rejected)
         rejected_by_old_servers_.insert(instance);
     }
     if (!sample->leafz) continue;
@@ -282,7 +282,7 @@ void Analysis::observe_logins(const cluster::Snapshot& now, const cluster::Basel
       leafs_on_old_servers.insert(leaf.name);
   }
 
-  rejected_logins_.clear();
+  auth_rejections_.clear();
   for (const auto& [node, time] : changed_at_) {
     auto locked_out = find_locked_out(before, now, node);
     auto& instances = locked_out.instances;
@@ -293,7 +293,7 @@ void Analysis::observe_logins(const cluster::Snapshot& now, const cluster::Basel
     const bool has_leaf_returned = std::ranges::any_of(instances, [&](const std::string& name) {
       return leafs_on_old_servers.contains(name.substr(0, name.rfind(" (")));
     });
-    rejected_logins_[node] = {login_rejected(*now.find(node), instances),
+    auth_rejections_[node] = {describe_auth_rejection(*now.find(node), instances),
                               instances,
                               locked_out.is_significant(),
                               has_leaf_returned};
@@ -331,7 +331,7 @@ void Analysis::add_connections(const clients::Connections& all) {
         .insert(*applications_.insert(application_name(client)).first);
     // Only a new, named connection proves that an old server accepts the client. An older one may
     // have used different credentials, and an unnamed one may belong to a different application.
-    for (auto& [canary, rejected] : rejected_logins_) {
+    for (auto& [canary, rejected] : auth_rejections_) {
       rejected.works_on_old_server |=
           is_old && !client.name.empty() && client.start >= changed_at_.at(canary) &&
           base::contains(rejected.instances, cluster::instance_name(client));
@@ -496,7 +496,7 @@ bool Analysis::expects_traffic() const {
 
 std::vector<Suspicion> Analysis::suspicions() const {
   std::vector<Suspicion> all;
-  for (const auto& [node, rejected] : rejected_logins_) {
+  for (const auto& [node, rejected] : auth_rejections_) {
     if (rejected.works_on_old_server) {
       all.push_back({rejected.finding, State::regression, Verdict::regression});
     } else if (rejected.is_significant) {
@@ -531,7 +531,7 @@ std::vector<Suspicion> Analysis::suspicions() const {
 
 findings::Findings Analysis::new_errors() const {
   findings::Findings errors;
-  for (const auto& [node, rejected] : rejected_logins_)
+  for (const auto& [node, rejected] : auth_rejections_)
     errors.push_back(rejected.finding);
   for (const auto& [kind, requests] : requests_) {
     if (requests.comparison.has_new_error())

@@ -31,10 +31,10 @@ namespace canary {
 extern const findings::Kind kRegression;  // subject: a stream
 // Subject: an application. Clients can forge the evidence, so it never causes a rollback.
 extern const findings::Kind kRequestsRejected;
-extern const findings::Kind kLoginRejected;  // subject: the node that rejects the clients
-extern const findings::Kind kInconclusive;   // subject: any of these
+extern const findings::Kind kAuthRejected;  // subject: the node that rejects the clients
+extern const findings::Kind kInconclusive;  // subject: any of these
 
-// Returns whether a value passed to --accept names kRegression or kLoginRejected.
+// Returns whether a value passed to --accept names kRegression or kAuthRejected.
 bool is_regression(const std::string& risk);
 
 // Returns whether the finding says that the requests of an application or publishes to a stream fail.
@@ -149,7 +149,7 @@ class Analysis {
     int watchers = 0;
   };
 
-  struct RejectedLogins {
+  struct AuthRejections {
     findings::Finding finding;
     std::vector<std::string> instances;
     bool is_significant = false;
@@ -163,7 +163,7 @@ class Analysis {
   void count_calls(const cluster::Snapshot& now);
   void count(const ApiCall& call);
   Verdict verdict_of(const RequestKind& kind, const Requests& requests) const;
-  void observe_logins(const cluster::Snapshot& now, const cluster::Baseline& before);
+  void observe_auth_results(const cluster::Snapshot& now, const cluster::Baseline& before);
   void observe_clients(const cluster::Snapshot& now);
   void observe_streams(const cluster::Baseline& before);
   void observe_publishes(Stream& stream, const cluster::GroupReplica& leader) const;
@@ -179,7 +179,7 @@ class Analysis {
   std::deque<ApiCall> uncounted_;
   std::map<RequestKind, Requests> requests_;
   std::map<std::string, Stream> streams_;                  // by Raft group key
-  std::map<std::string, RejectedLogins> rejected_logins_;  // by canary
+  std::map<std::string, AuthRejections> auth_rejections_;  // by canary
   std::set<std::string> rejected_by_old_servers_;          // instances
   std::set<std::string> applications_;  // and kinds of leaf nodes, if ever seen connected
   std::set<std::string> tested_clients_;
@@ -187,10 +187,10 @@ class Analysis {
   clients::Fleets fleets_;
 };
 
-// Builds a kLoginRejected finding, which reports that the given clients failed to authenticate on
+// Builds a kAuthRejected finding, which reports that the given clients failed to authenticate on
 // `node`.
-findings::Finding login_rejected(const cluster::Sample& node,
-                                 const std::vector<std::string>& instances);
+findings::Finding describe_auth_rejection(const cluster::Sample& node,
+                                          const std::vector<std::string>& instances);
 
 // Converts a finding of the other three kinds that lacks proof.
 findings::Finding as_inconclusive(const findings::Finding& finding);

@@ -32,7 +32,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
         static_cast<std::size_t>(std::max(1, own->second.clients / kToleratedDivisor));
 
   const auto* sample = now.find(node);
-  if (!sample || !sample->varz || !sample->logins) return locked_out;
+  if (!sample || !sample->varz || !sample->auth_results) return locked_out;
   const auto on_old_server = [&](const auto& predicate) {
     return std::ranges::any_of(now.nodes, [&](const auto& entry) {
       const auto& [name, other] = entry;
@@ -44,7 +44,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
   };
 
   const auto accepted_now = cluster::accepted_applications(*sample);
-  for (const auto& rejected : sample->logins->rejected) {
+  for (const auto& rejected : sample->auth_results->rejected) {
     const auto& instance = rejected.first;
     const auto& application = rejected.second;
     const bool was_accepted = std::ranges::any_of(before, [&](const auto& one) {
@@ -53,7 +53,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
     const bool was_rejected = std::ranges::any_of(
         before, [&](const auto& one) { return one.second.rejected_instances.contains(instance); });
     const auto rejects = [&](const cluster::Sample& other) {
-      return other.logins && other.logins->rejected.contains(instance);
+      return other.auth_results && other.auth_results->rejected.contains(instance);
     };
     // A server that has just started rejects clients until it reaches the auth callout service.
     if (!was_accepted || was_rejected || on_old_server(rejects) ||

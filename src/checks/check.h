@@ -25,11 +25,11 @@
 // check reports those failures.
 namespace checks {
 
-using playbook::Occasion;
+using playbook::CheckPhase;
 
 // The data available to a check. Collected once and shared by all checks.
 struct Input {
-  Occasion occasion;
+  CheckPhase phase;
   const plan::Plan& plan;  // includes the target release
   const playbook::Steps& steps;
   playbook::ReleaseChange release_change;  // the version change the playbook expects

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
+#include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 
@@ -19,14 +20,6 @@ const findings::Kind kStreamUnreadable(
      .explanation = "policy.jetstream.backup and policy.jetstream.verify_content read each stream "
                     "through its account's JetStream API. natsctl can access the account of the "
                     "`auth` user, or every account through a temporary node."});
-
-const findings::Kind kBackupSpace(
-    {.id = "backup-space",
-     .severity = findings::Severity::error,
-     .why = "The backup would fail before the first restart.",
-     .explanation =
-         "natsctl writes a snapshot of every stream to the policy.jetstream.backup directory on "
-         "this host. This requires free space equal to the uncompressed size of the streams."});
 
 const findings::Kind kNotBackedUp(
     {.id = "not-backed-up",
@@ -91,9 +84,9 @@ findings::Findings check_backup(const Input& input) {
   const auto available = base::free_space(directory);
   // A recorded snapshot may be checked on a different host from the one that runs the upgrade.
   if (input.poller && !(available && *available > bytes)) {
-    found.push_back(kBackupSpace.at("",
-                                    size + ", which is more than is available.",
-                                    "Free disk space, or change policy.jetstream.backup."));
+    found.push_back(kDiskFull.at("",
+                                 size + ", which is more than is available.",
+                                 "Free disk space, or change policy.jetstream.backup."));
   }
   return found;
 }

@@ -224,10 +224,10 @@ class CertificateCheck {
     return net::served_tls(net::with_host_zone(address, node.executor), handshake);
   }
 
-  void report_invalid(const std::string& file, const std::string& objection) {
-    if (objection.empty()) return;
+  void report_invalid(const std::string& file, const std::string& problem) {
+    if (problem.empty()) return;
     found_.push_back(kCertificateInvalid.at(
-        running_.node.name, fmt::format("{} {}.", file, objection), "Replace the certificate."));
+        running_.node.name, fmt::format("{} {}.", file, problem), "Replace the certificate."));
   }
 
   void report_not_compared(const std::string& file, const std::string& reason) {

@@ -19,6 +19,16 @@
 
 namespace checks {
 
+const findings::Kind kWrongServer(
+    {.id = "wrong-server",
+     .severity = findings::Severity::error,
+     .why = "natsctl could stop the wrong server.",
+     .explanation =
+         "The name, cluster and client port that a server reports must match its node in the plan, "
+         "and no two nodes may refer to the same server. A node's `executor` and addresses must "
+         "point to the same server. Fix the plan rather than renaming the server, because "
+         "JetStream treats a renamed server as a new peer."});
+
 const findings::Kind kTunnelFailed(
     {.id = "tunnel-failed",
      .severity = findings::Severity::error,
@@ -37,16 +47,6 @@ const findings::Kind kServerUnreachable(
      .explanation = "natsctl stops a server only after confirming that all the others are healthy. "
                     "It reads /varz from each node's monitoring port, or through the system "
                     "account if the node has no `monitor`."});
-
-const findings::Kind kWrongServer(
-    {.id = "wrong-server",
-     .severity = findings::Severity::error,
-     .why = "natsctl could stop the wrong server.",
-     .explanation =
-         "The name, cluster and client port that a server reports must match its node in the plan, "
-         "and no two nodes may refer to the same server. A node's `executor` and addresses must "
-         "point to the same server. Fix the plan rather than renaming the server, because "
-         "JetStream treats a renamed server as a new peer."});
 
 const findings::Kind kDuplicateServerName(
     {.id = "duplicate-server-name",
@@ -350,7 +350,7 @@ findings::Findings check_cluster(const Input& input) {
   check_identity(found, input);
   check_duplicates(found, input);
   if (!has_outage(input)) check_mesh(found, input);
-  if (input.occasion == Occasion::before_reload) return found;  // no server stops
+  if (input.phase == CheckPhase::before_reload) return found;  // no server stops
   check_client_capacity(found, input);
   check_cluster_name(found, input);
   check_advertising(found, input);

@@ -36,7 +36,8 @@ const findings::Kind kConfigChange(
          "A server reads its config file at every start, so an upgrade also activates any edits "
          "made since the config was last loaded. natsctl compares the file with the settings, "
          "accounts, imports, mappings and clients that the running server reports.\n\nThe subject "
-         "of the finding is the setting, for example `config-change:max_payload`. Imports and "
+         "of the finding is the setting, for example `disruptive-config-change:max_payload`. "
+         "Imports and "
          "mappings use the subject `imports_and_mappings`."});
 
 const findings::Kind kHarmlessConfigChange(
@@ -237,10 +238,10 @@ void add_changed_settings(ConfigChanges& changes,
 // Detects a changed password or token. Servers do not expose their secrets, but if the plan's
 // credentials work, they are the current ones.
 void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan::Auth auth) {
-  const auto logins = running.config.client_auth();
-  if (!logins || !logins->passwords.contains(auth.user)) return;
+  const auto auth_settings = running.config.client_auth();
+  if (!auth_settings || !auth_settings->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
-  if (!secret || secret->empty() || *secret == logins->passwords.at(auth.user)) return;
+  if (!secret || secret->empty() || *secret == auth_settings->passwords.at(auth.user)) return;
 
   const auto what =
       auth.user.empty() ? "the client token" : fmt::format("the password of user {}", auth.user);
@@ -300,8 +301,9 @@ std::set<std::string> users_with_new_password(const RunningNode& running,
 // Detects leaf nodes that the new config would reject. They stay connected through a reload, and
 // fail at their next reconnect. Before 2.11, /connz lists them only when filtered by account.
 base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode& running) {
-  const auto logins = running.config.leaf_node_auth();
-  if (!running.sample.leafz || !logins || !logins->needed || logins->token) return {};
+  const auto auth_settings = running.config.leaf_node_auth();
+  if (!running.sample.leafz || !auth_settings || !auth_settings->needed || auth_settings->token)
+    return {};
 
   std::set<std::string> accounts;
   for (const auto& leaf : running.sample.leafz->leafs) {
@@ -321,7 +323,7 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
     for (const auto& leaf : connz.connections) {
       if (cluster::is_leaf_node(leaf) && !leaf.authorized_user.empty() &&
           (with_new_password.contains(leaf.authorized_user) ||
-           !config::next_account(leaf, *logins)))
+           !config::next_account(leaf, *auth_settings)))
         rejected.push_back(fmt::format(
             "{} ({})", leaf.name.empty() ? "a leaf node" : "leaf node " + leaf.name, leaf.ip));
     }
@@ -339,8 +341,8 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
 void add_lost_clients(ConfigChanges& changes,
                       const RunningNode& running,
                       const std::vector<nats::ConnInfo>& clients) {
-  const auto logins = running.config.client_auth();
-  if (!logins || logins->token) return;
+  const auto auth_settings = running.config.client_auth();
+  if (!auth_settings || auth_settings->token) return;
 
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
@@ -350,7 +352,7 @@ void add_lost_clients(ConfigChanges& changes,
     if (!config::uses_client_auth(client, running.config)) continue;
     const auto next = with_new_password.contains(client.authorized_user)
                           ? std::nullopt
-                          : config::next_account(client, *logins);
+                          : config::next_account(client, *auth_settings);
     if (next == config::account_of(client)) continue;
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
     (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));

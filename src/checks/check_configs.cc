@@ -34,7 +34,8 @@ const findings::Kind kConfigEdited(
          "the files on disk. Servers do not expose secrets, permissions and many other settings, "
          "so natsctl cannot tell whether the edit changes them. A client that loses a permission "
          "may go unnoticed, because the server stays healthy.\n\nDisruptive changes that are "
-         "visible in monitoring are reported as `config-change` and must be accepted separately."});
+         "visible in monitoring are reported as `disruptive-config-change` and must be accepted "
+         "separately."});
 
 const findings::Kind kConfigMaybeEdited(
     {.id = "config-maybe-edited",
@@ -45,16 +46,19 @@ const findings::Kind kConfigMaybeEdited(
          "unknown. Servers before 2.11 do not report a config digest, and in a container or Pod, "
          "natsctl cannot compute the digest of a config that uses variables or "
          "includes.\n\nnatsctl still compares the files with everything the server exposes, such "
-         "as limits and connected users, and reports disruptive differences as `config-change`. "
+         "as limits and connected users, and reports disruptive differences as "
+         "`disruptive-config-change`. "
          "The run stops if previously connected clients fail to authenticate."});
 
 const findings::Kind kConfigRejected(
     {.id = "config-rejected",
      .severity = findings::Severity::error,
      .why = "The server would not start with this config.",
-     .explanation =
-         "natsctl validates each config by running `nats-server -t` with the target version. The "
-         "current version must also accept the config, so that a rollback is possible."});
+     .explanation = "natsctl validates each config by running `nats-server -t` with the target "
+                    "version. It also checks for errors that a server detects only at startup, "
+                    "such as a missing directory for its log or PID file. The running server is "
+                    "unaffected, because it loaded an earlier config.",
+     .source = "nats-server server/server.go, validateOptions"});
 
 namespace {
 
@@ -65,15 +69,6 @@ const findings::Kind kConfigUnreadable(
      .explanation = "natsctl reads each config on the server's host, resolving includes and the "
                     "server's environment variables. If a file is missing or malformed, the server "
                     "would fail to start too. The remaining checks for this config are skipped."});
-
-const findings::Kind kConfigInvalid(
-    {.id = "config-invalid",
-     .severity = findings::Severity::error,
-     .why = "The server would fail to restart.",
-     .explanation =
-         "nats-server detects some config errors only at startup, and `nats-server -t` does not "
-         "report them. The running server is unaffected because it loaded an earlier config.",
-     .source = "nats-server server/server.go, validateOptions"});
 
 const findings::Kind kConfigUntested(
     {.id = "config-untested",
@@ -148,7 +143,7 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
   findings::Findings found;
   const auto lame_duck = config.lame_duck();
   if (lame_duck.grace >= lame_duck.duration) {
-    found.push_back(kConfigInvalid.at(
+    found.push_back(kConfigRejected.at(
         node,
         fmt::format("lame_duck_grace_period ({}) is not shorter than lame_duck_duration ({}).",
                     base::format_duration(lame_duck.grace),
@@ -158,9 +153,9 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
   if (config.has(config::Listener::cluster) && config.jetstream().enabled &&
       (config.name().empty() || config.cluster_name().empty())) {
     found.push_back(
-        kConfigInvalid.at(node,
-                          "Clustered JetStream requires both server_name and cluster.name.",
-                          "Set server_name and cluster.name to the names currently in use."));
+        kConfigRejected.at(node,
+                           "Clustered JetStream requires both server_name and cluster.name.",
+                           "Set server_name and cluster.name to the names currently in use."));
   }
   return found;
 }
@@ -203,7 +198,7 @@ findings::Findings check_unreadable_config(const Input& input,
 
   const bool is_new = !playbook::file_source_of(input.steps).empty();
   if (!is_new && host.running && is_missing_input(config.error()) &&
-      platform::traits_of(node.executor).starts_from_template) {
+      platform::uses_pod_template(node)) {
     const auto rejection =
         config::find_rejection(*input.executors.at(node.name), node, host.running->binary);
     if (rejection && rejection->empty())
@@ -291,7 +286,7 @@ findings::Findings check_edited_config(const RunningNode& running) {
 base::Result<findings::Findings> test_config(platform::Executor& executor,
                                              const plan::Node& node,
                                              const std::string& version) {
-  auto rejection = config::find_rejection(executor, node, TRY(executor.program(version)));
+  auto rejection = config::find_rejection(executor, node, TRY(executor.binary_path(version)));
   if (!rejection && rejection.error().code == base::ErrorCode::inconclusive)
     return findings::Findings{untested_config_finding(node, rejection.error())};
   if (!rejection) return std::move(rejection).error().in(node.name + ": cannot test the config");

@@ -17,8 +17,8 @@ namespace checks {
 
 namespace {
 
-const findings::Kind kLoginFailed(
-    {.id = "login-failed",
+const findings::Kind kCannotConnect(
+    {.id = "cannot-connect",
      .severity = findings::Severity::error,
      .why = "The run cannot proceed unless natsctl can connect with these credentials.",
      .explanation = "natsctl connects to each server's client port with `auth` to move JetStream "
@@ -26,8 +26,8 @@ const findings::Kind kLoginFailed(
                     "to monitor servers and move clients. Rejected credentials are an error even "
                     "if the run does not need them, because they indicate a mistake in the plan."});
 
-const findings::Kind kLoginUnavailable(
-    {.id = "login-unavailable",
+const findings::Kind kOptionalConnectionFailed(
+    {.id = "optional-connection-failed",
      .severity = findings::Severity::note,
      .why = "The run will skip the optional steps that need these credentials.",
      .explanation = "natsctl could not connect with credentials that are optional for this run. "
@@ -45,29 +45,29 @@ struct PlanCredentials {
 };
 
 std::vector<PlanCredentials> credentials_of(const plan::Plan& plan) {
-  std::vector<PlanCredentials> logins;
+  std::vector<PlanCredentials> all;
   const bool has_own = plan.probe && !plan.probe->auth.empty();
   // A CA alone does not count as credentials. It may be meant for the monitoring ports.
-  const bool has_login =
+  const bool has_plan_credentials =
       plan.auth != plan::Auth{.ca = plan.auth.ca, .tls_name = plan.auth.tls_name};
-  if (has_login || (plan.probe && !has_own))
-    logins.push_back({"auth", plan.auth, plan.probe && !has_own});
+  if (has_plan_credentials || (plan.probe && !has_own))
+    all.push_back({"auth", plan.auth, plan.probe && !has_own});
   if (has_own) {
     for (const auto& settings : probe::probe_settings(plan)) {
-      logins.push_back({"probe.auth", settings.auth});
+      all.push_back({"probe.auth", settings.auth});
       break;  // the same for every cluster
     }
   }
   if (plan.system_auth)
-    logins.push_back(
+    all.push_back(
         {"system_auth", cluster::system_settings(plan)->auth, needs_system_account(plan)});
-  return logins;
+  return all;
 }
 
 }  // namespace
 
 findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Snapshot& now) {
-  const auto logins = credentials_of(plan);
+  const auto all = credentials_of(plan);
   std::vector<const plan::Node*> nodes;
   for (const auto& node : plan.nodes) {
     // Other checks report a server that does not answer.
@@ -78,11 +78,11 @@ findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Sna
   std::mutex mutex;
   std::map<std::pair<std::string, std::size_t>, base::Error> failures;  // by node and index
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    for (std::size_t i = 0; i < logins.size(); ++i) {
+    for (std::size_t i = 0; i < all.size(); ++i) {
       net::ConnectSettings settings;
       settings.servers = {net::client_url(node)};
       settings.name = cluster::kRequestClientName;
-      settings.auth = logins[i].auth;
+      settings.auth = all[i].auth;
       settings.reconnect = net::ConnectSettings::Reconnect::none;
       const auto connection = net::NatsConnection::open(settings);
       if (connection) continue;
@@ -97,13 +97,13 @@ findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Sna
 
   findings::Findings found;
   for (const auto& [key, error] : failures) {
-    const auto& login = logins[key.second];
-    const bool is_error = login.is_needed || error.code == base::ErrorCode::refused;
-    found.push_back(
-        (is_error ? kLoginFailed : kLoginUnavailable)
-            .at(key.first,
-                fmt::format(
-                    "natsctl cannot connect with the plan's `{}`: {}.", login.key, error.what)));
+    const auto& credentials = all[key.second];
+    const bool is_error = credentials.is_needed || error.code == base::ErrorCode::refused;
+    found.push_back((is_error ? kCannotConnect : kOptionalConnectionFailed)
+                        .at(key.first,
+                            fmt::format("natsctl cannot connect with the plan's `{}`: {}.",
+                                        credentials.key,
+                                        error.what)));
   }
   return found;
 }
@@ -114,7 +114,7 @@ findings::Findings check_credentials(const Input& input) {
   if (!found.empty() || !system) return found;
   const auto access = system->verify();
   if (access) return {};
-  const auto& kind = needs_system_account(input.plan) ? kLoginFailed : kLoginUnavailable;
+  const auto& kind = needs_system_account(input.plan) ? kCannotConnect : kOptionalConnectionFailed;
   return {kind.at("", "The system account check failed: " + access.error().what + ".")};
 }
 

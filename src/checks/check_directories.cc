@@ -12,13 +12,6 @@ namespace checks {
 
 namespace {
 
-const findings::Kind kDirectoryMissing(
-    {.id = "directory-missing",
-     .severity = findings::Severity::error,
-     .why = "The server would exit when it loads this config.",
-     .explanation = "nats-server does not create the parent directories of its log and PID files, "
-                    "and `nats-server -t` does not check them."});
-
 const findings::Kind kStoreMissing(
     {.id = "store-missing",
      .severity = findings::Severity::error,
@@ -57,7 +50,7 @@ findings::Findings find_missing_directories(const RunningNode& running) {
   if (!running.host.running || traits.uses_images) return {};
   // A systemd unit may create directories when it starts, so check it only before a reload. It may
   // also have private mounts.
-  if (traits.is_supervised && running.input.occasion != Occasion::before_reload) return {};
+  if (traits.is_supervised && running.input.phase != CheckPhase::before_reload) return {};
 
   const plan::fs::path root =
       traits.is_supervised ? fmt::format("/proc/{}/root", running.host.running->id.pid) : "/";
@@ -68,9 +61,9 @@ findings::Findings find_missing_directories(const RunningNode& running) {
             root / config::absolute_path(node, file).parent_path().relative_path()))
       continue;
     found.push_back(
-        kDirectoryMissing.at(node.name,
-                             fmt::format("The parent directory of {} does not exist.", file),
-                             "Create the directory and make it writable by the server's user."));
+        kConfigRejected.at(node.name,
+                           fmt::format("The parent directory of {} does not exist.", file),
+                           "Create the directory and make it writable by the server's user."));
   }
 
   if (traits.is_supervised || !has_file_streams(running.sample)) return found;

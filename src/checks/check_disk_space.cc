@@ -11,18 +11,20 @@
 
 namespace checks {
 
+const findings::Kind kDiskFull(
+    {.id = "disk-full",
+     .severity = findings::Severity::error,
+     .why = "The run would fail on a full disk, and a server disables JetStream on one.",
+     .explanation =
+         "executor.dir needs room for the old and the new binary, a copy in progress, and 64 MiB "
+         "for the server's log. A JetStream store needs 16 MiB plus 1% of the stored data, because "
+         "a server writes indexes and Raft logs at startup. The policy.jetstream.backup directory "
+         "on this host needs the uncompressed size of the streams."});
+
 namespace {
 
 // For logs, config and journal, in addition to the binaries.
 constexpr std::uint64_t kSpareBytes = 64 * 1024 * 1024;
-
-const findings::Kind kDiskFull(
-    {.id = "disk-full",
-     .severity = findings::Severity::error,
-     .why = "The new release cannot be stored next to the old one.",
-     .explanation =
-         "natsctl keeps the old and the new binary in executor.dir, so that it can roll back. "
-         "It also needs room for a copy in progress, and 64 MiB for the server's log."});
 
 // The old binary, the new one, and a copy in progress.
 std::uint64_t required_bytes(const plan::Release& release) {
@@ -49,8 +51,7 @@ findings::Findings check_disk_space(const Input& input) {
     if (!facts) continue;
     const auto& release = input.plan.release_of(*node);
     if (!facts->may_write) found.push_back(directory_not_writable(*node));
-    if (platform::traits_of(node->executor).starts_from_template)
-      continue;  // Pods do not store binaries in executor.dir
+    if (platform::uses_pod_template(*node)) continue;  // Pods do not store binaries in executor.dir
     const auto required = required_bytes(release);
     if (facts->free_bytes >= required) continue;
     found.push_back(

@@ -99,7 +99,7 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
     // Source: nats-server PR 8464
     if (group.expected_replicas() > 1 && group.storage() != cluster::Storage::replicated) {
       if (group.consumer.empty() && is_restarted(input, group.replicas.front().node))
-        found.push_back(cluster::kStoreLost.at(
+        found.push_back(cluster::kStoreNotPersistent.at(
             group.path(),
             fmt::format("The stream is configured for {} replicas on a standalone server, which "
                         "will not load it after a restart.",

@@ -11,6 +11,7 @@
 #include "net/port_check.h"
 #include "net/reachability.h"
 #include "plan/secret_arguments.h"
+#include "platform/audit.h"
 #include "platform/platform.h"
 
 #include <chrono>
@@ -30,37 +31,6 @@ const findings::Kind kNotAcceptingClients(
      .explanation = "The client port is closed in lame duck mode and during most of startup, while "
                     "the monitoring port keeps responding. If two tools restart the same server, "
                     "it could be started twice."});
-
-const findings::Kind kWrongProcess(
-    {.id = "wrong-process",
-     .severity = findings::Severity::error,
-     .why = "natsctl would monitor one process and stop a different one.",
-     .explanation = "natsctl locates the server process by the node's `client` address and "
-                    "monitors it at the `monitor` address. Both must belong to the same server."});
-
-const findings::Kind kCommandUnknown(
-    {.id = "command-unknown",
-     .severity = findings::Severity::error,
-     .why = "The server would restart without its cluster settings, data and users.",
-     .explanation =
-         "natsctl starts a server with the node's `config` and `args`. `natsctl discover` fills "
-         "them in if it finds the server's process. For that, it must run on the server's host as "
-         "the server's user or as root, or reach the host with --ssh."});
-
-const findings::Kind kCommandChanges(
-    {.id = "command-changes",
-     .severity = findings::Severity::risk,
-     .why = "The server would restart with a different command line.",
-     .explanation = "natsctl starts a server with the node's `config` and `args`, and these differ "
-                    "from the command line of the running process. Accept this only if the upgrade "
-                    "is meant to change that command line."});
-
-const findings::Kind kWrongConfig(
-    {.id = "wrong-config",
-     .severity = findings::Severity::error,
-     .why = "natsctl would check a file that the server does not load.",
-     .explanation = "The server's arguments come from its systemd unit or start command. The "
-                    "node's `config` only tells natsctl which file to check."});
 
 constexpr const char* kCorrectAddresses =
     "Fix the node's `client` or `monitor` address in the plan.";
@@ -93,7 +63,7 @@ void check_listeners(findings::Findings& found,
   if (!base::contains(server.listens, node.client.port))
     found.push_back(not_accepting_clients(node));
   if (node.monitor && !base::contains(server.listens, node.monitor.port)) {
-    found.push_back(kWrongProcess.at(
+    found.push_back(kWrongServer.at(
         node.name,
         fmt::format("{} is not listening on {}.", describe_process(server), node.monitor.text()),
         kCorrectAddresses));
@@ -108,7 +78,7 @@ void check_client_address(findings::Findings& found,
   if (!info) return;
   for (const auto& [other, sample] : now.nodes) {
     if (other == node.name || !sample.varz || sample.varz->server_id != info->server_id) continue;
-    found.push_back(kWrongProcess.at(
+    found.push_back(kWrongServer.at(
         node.name,
         fmt::format("The server at {} belongs to node {}.", node.client.text(), other),
         kCorrectAddresses));
@@ -135,11 +105,11 @@ findings::Findings check_config_path(const plan::Node& node,
                                      platform::Executor& executor) {
   const auto file = config::read_command_line(server.command, {}).config;
   if (is_same_config(node, executor, file, node.config)) return {};
-  return {
-      kWrongConfig.at(node.name,
-                      fmt::format("The server is running with {}, which does not match the plan.",
-                                  file.empty() ? "no config file" : file.string()),
-                      "Correct `config` in the plan.")};
+  return {platform::kPlanMismatch.at(
+      node.name,
+      fmt::format("The server is running with {}, which does not match the plan.",
+                  file.empty() ? "no config file" : file.string()),
+      "Correct `config` in the plan.")};
 }
 
 findings::Findings check_command(const plan::Node& node,
@@ -152,7 +122,7 @@ findings::Findings check_command(const plan::Node& node,
 
   auto command = platform::start_spec(node).args;
   if (command.empty()) {
-    return {kCommandUnknown.at(
+    return {platform::kPlanMismatch.at(
         node.name,
         "The plan has neither `config` nor `args` for the server.",
         "Set `config` or `args`, or run `natsctl discover` with access to the server's host.")};
@@ -164,14 +134,14 @@ findings::Findings check_command(const plan::Node& node,
   const auto running = config::read_command_line(plan::without_secrets(facts.running->command), {});
   findings::Findings found;
   if (!is_same_config(node, executor, running.config, planned.config)) {
-    found.push_back(kCommandChanges.at(
+    found.push_back(platform::kCommandLineChanges.at(
         node.name,
         fmt::format("The server is running with {}, which does not match the plan.",
                     running.config.empty() ? "no config file" : running.config.string()),
         "Correct `config` in the plan."));
   }
   if (running.args != planned.args) {
-    found.push_back(kCommandChanges.at(
+    found.push_back(platform::kCommandLineChanges.at(
         node.name,
         "The server's arguments differ from those in the plan.",
         fmt::format("Set `args: {}` in the plan.", base::yaml_list(running.args))));
@@ -183,7 +153,7 @@ findings::Findings check_command(const plan::Node& node,
 findings::Findings check_silent_process(const plan::Node& node,
                                         const platform::RunningServer& process) {
   if (!base::contains(process.listens, node.monitor.port)) {
-    return {kWrongProcess.at(
+    return {kWrongServer.at(
         node.name,
         fmt::format("{} is listening on {}, but the monitoring endpoint is not responding.",
                     describe_process(process),

@@ -30,8 +30,8 @@ const findings::Kind kHalfUpgraded(
          "applies to `natsctl check` without a target version, because it then runs the checks for "
          "a restart. An upgrade skips servers that already run the target version."});
 
-const findings::Kind kPendingRelease(
-    {.id = "pending-release",
+const findings::Kind kPendingVersion(
+    {.id = "pending-version",
      .severity = findings::Severity::error,
      .why = "New Pods would run a version that natsctl has not checked.",
      .explanation = "A new Pod uses the image in the StatefulSet's Pod template, which a restart "
@@ -60,8 +60,8 @@ bool restarts_with_release(const Input& input, const plan::Node& node) {
 }  // namespace
 
 findings::Findings check_pending_release(const Input& input) {
-  const auto has_step = [&](const auto& is_meant) {
-    return std::ranges::any_of(input.steps.list, is_meant);
+  const auto has_step = [&](const auto& is_selected) {
+    return std::ranges::any_of(input.steps.list, is_selected);
   };
   const bool restarts = has_step([](const auto& step) { return step.type().stops_server(); });
   const bool keeps_release = input.release_change == playbook::ReleaseChange::none;
@@ -78,7 +78,7 @@ findings::Findings check_pending_release(const Input& input) {
     const auto& expected = planned.empty() ? host->running->image : planned;
     if (host->next_image == expected || (!restarts && host->next_image == host->running->image))
       continue;
-    return {kPendingRelease.at(
+    return {kPendingVersion.at(
         "",
         fmt::format("The Pod template has the image {}, but the plan expects {}.",
                     host->next_image,

@@ -20,8 +20,8 @@
 // Finds damaged streams, and checks that a repair can do what the operator has asked for.
 namespace checks {
 
-const findings::Kind kPeerDataLost(
-    {.id = "peer-data-lost",
+const findings::Kind kOnlyReplicaOnPeer(
+    {.id = "only-replica-on-peer",
      .severity = findings::Severity::risk,
      .why = "R1 streams on this peer will be recreated empty, and its R1 consumers will redeliver "
             "everything.",
@@ -120,10 +120,10 @@ findings::Finding assess_data_loss(const Input& input, const cluster::MetaPeer& 
   });
   if (!knows_accounts || !orphaned.is_complete || !orphaned.names.empty() ||
       !cluster::raft_groups(input.now).empty())
-    return kPeerDataLost.at(gone.label(),
-                            describe_orphaned_streams(orphaned),
-                            platform::missing_server_remedy(input.plan));
-  auto note = kPeerDataLost.at(gone.label(), "The cluster has no streams.");
+    return kOnlyReplicaOnPeer.at(gone.label(),
+                                 describe_orphaned_streams(orphaned),
+                                 platform::missing_server_remedy(input.plan));
+  auto note = kOnlyReplicaOnPeer.at(gone.label(), "The cluster has no streams.");
   note.severity = findings::Severity::note;
   note.why = "Removing this peer loses no data.";
   return note;
@@ -197,9 +197,9 @@ void add_repair_risks(findings::Findings& found,
   for (const auto* consumer : cluster::consumers_of(groups, stream)) {
     if (consumer->is_ephemeral() && !consumer->may_be_recreated() && !consumer->replica_on(good))
       found.push_back(
-          cluster::kStreamLost.at(cluster::restart_risk_subject(*consumer),
-                                  "The repair will delete this ephemeral consumer.",
-                                  "Wait until the client has finished using the consumer."));
+          cluster::kMemoryOnlyData.at(cluster::restart_risk_subject(*consumer),
+                                      "The repair will delete this ephemeral consumer.",
+                                      "Wait until the client has finished using the consumer."));
   }
 }
 
@@ -283,7 +283,7 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
 }  // namespace
 
 findings::Findings check_damage(const Input& input) {
-  const cluster::RunKnowledge run{&input.plan.policy.accept};
+  const cluster::ComparisonContext run{&input.plan.policy.accept};
   return cluster::to_findings(input.poller ? cluster::compare_streams(*input.poller, run)
                                            : cluster::compare_streams(input.now, run));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "checks/config_checks.h"
+#include "checks/jetstream_checks.h"
 #include "checks/resource_limits.h"
 #include "checks/running_node.h"
 #include "cluster/snapshot_summary.h"
@@ -45,8 +46,8 @@ findings::Findings check_resources(const Input& input) {
 
   // A reload needs no resources, but its config must still fit the store.
   std::erase_if(found, [&](const findings::Finding& finding) {
-    return input.occasion == Occasion::before_reload && finding.id != "storage-limit" &&
-           finding.id != "encryption-key-missing";
+    return input.phase == CheckPhase::before_reload && finding.id != kStorageLimit.id &&
+           finding.id != kWrongStoreKey.id;
   });
   return found;
 }

@@ -16,8 +16,8 @@ namespace checks {
 
 namespace {
 
-const findings::Kind kRouteLoginRejected(
-    {.id = "route-login-rejected",
+const findings::Kind kRouteAuthRejected(
+    {.id = "route-auth-rejected",
      .severity = findings::Severity::error,
      .why = "The server would be unable to rejoin the cluster after restarting.",
      .explanation = "If a config may have been edited, natsctl tries its route password against a "
@@ -26,8 +26,8 @@ const findings::Kind kRouteLoginRejected(
                     "`natsctl reload` applies it to all servers at once, which works only if "
                     "nothing else in the change requires a restart."});
 
-const findings::Kind kRouteLoginsDiffer(
-    {.id = "route-logins-differ",
+const findings::Kind kRouteCredentialsDiffer(
+    {.id = "route-credentials-differ",
      .severity = findings::Severity::risk,
      .why = "Servers would reject each other after the reload.",
      .explanation =
@@ -55,25 +55,26 @@ std::optional<std::string> route_identity(platform::Executor& executor,
 // Tests route credentials against a peer. Connects locally or through a tunnel, so that other hosts
 // cannot read the password.
 std::optional<bool> is_accepted_by(const plan::Node& peer,
-                                   const nats::Url& login,
+                                   const nats::Url& credentials,
                                    const std::string& identity) {
   constexpr auto kTimeout = std::chrono::seconds(2);
   const auto address = net::with_host_zone(peer.route, peer.executor);
   const auto traits = platform::traits_of(peer.executor);
   const bool is_here = !traits.is_behind_ssh && !traits.has_ephemeral_address;
   const auto socket = is_here ? net::dial(address, kTimeout) : net::dial_through_tunnel(address);
-  return socket ? net::accepts_route_credentials(*socket, login, identity, kTimeout) : std::nullopt;
+  return socket ? net::accepts_route_credentials(*socket, credentials, identity, kTimeout)
+                : std::nullopt;
 }
 
 findings::Findings check_rolling_route_password(const RunningNode& running) {
-  const bool may_have_login =
+  const bool may_have_credentials =
       !running.config.route_credentials().empty() || !running.config.new_files().empty();
-  if (!may_have_login || !running.pending_edit() ||
+  if (!may_have_credentials || !running.pending_edit() ||
       changes_route_credentials(running.input.plan,
                                 {running.node, running.varz, running.executor, &running.host},
                                 running.config) != true)
     return {};
-  return {kRouteLoginRejected.at(
+  return {kRouteAuthRejected.at(
       running.node.name,
       "The route password in the config does not match the one the other servers use.",
       "Restore the old password, then change it separately with `natsctl reload`.")};
@@ -81,17 +82,17 @@ findings::Findings check_rolling_route_password(const RunningNode& running) {
 
 findings::Findings compare_route_credentials(const Input& input) {
   findings::Findings found;
-  std::map<std::string, std::vector<nats::Url>> first_logins;  // by cluster
+  std::map<std::string, std::vector<nats::Url>> first_credentials;  // by cluster
   for (const auto* node : input.nodes) {
     const auto& config = input.configs.at(node->name);
     if (!config) continue;
-    const auto logins = config->route_credentials();
+    const auto credentials = config->route_credentials();
     const auto& first =
-        first_logins.try_emplace(input.plan.cluster_of(*node), logins).first->second;
-    if (logins.size() > 1 || !are_same_credentials(first, logins)) {
-      found.push_back(kRouteLoginsDiffer.at(
+        first_credentials.try_emplace(input.plan.cluster_of(*node), credentials).first->second;
+    if (credentials.size() > 1 || !are_same_credentials(first, credentials)) {
+      found.push_back(kRouteCredentialsDiffer.at(
           node->name,
-          logins.size() > 1
+          credentials.size() > 1
               ? "The config contains more than one route password."
               : "The route password differs from the one in the first server's config.",
           "Use the same password in cluster.authorization and in all route URLs."));
@@ -111,13 +112,13 @@ std::optional<bool> changes_route_credentials(const plan::Plan& plan,
       peers, [&](const auto* other) { return other->name != node.name && other->route; });
   if (peer == peers.end()) return false;
 
-  const auto logins = config.route_credentials();
+  const auto credentials = config.route_credentials();
   std::optional<bool> differs_from_files;
   const auto* current = config.replaced();
   if (current)
     differs_from_files = !current->route_credentials().empty() &&
-                         !are_same_credentials(current->route_credentials(), logins);
-  if (differs_from_files == true || logins.empty()) return differs_from_files.value_or(false);
+                         !are_same_credentials(current->route_credentials(), credentials);
+  if (differs_from_files == true || credentials.empty()) return differs_from_files.value_or(false);
 
   // The peer logs each test as an error, so rely on the config files if the server has loaded them.
   if (current && !config::find_pending_edit(server, *current)) return false;
@@ -125,7 +126,7 @@ std::optional<bool> changes_route_credentials(const plan::Plan& plan,
   if (current && config.tls(config::Listener::cluster)) return std::nullopt;
   const auto identity = route_identity(server.executor, config);
   const auto is_accepted =
-      identity ? is_accepted_by(**peer, logins.front(), *identity) : std::nullopt;
+      identity ? is_accepted_by(**peer, credentials.front(), *identity) : std::nullopt;
   return is_accepted ? std::optional(!*is_accepted) : differs_from_files;
 }
 

@@ -19,7 +19,8 @@ const findings::Kind kStoreNotOnVolume(
      .why = "The server has to resync its replicas from its peers after every restart.",
      .explanation =
          "When a container or Pod is recreated, only files on volumes survive, so a JetStream "
-         "store anywhere else is wiped. See store-lost for streams that have no other replica."});
+         "store anywhere else is wiped. See store-not-persistent for streams that have no other "
+         "replica."});
 
 bool is_inside(const std::string& directory, const std::string& volume) {
   return volume == "/" || (directory + "/").starts_with(volume + "/");
@@ -75,7 +76,7 @@ findings::Findings check_store(const Input& input) {
     const auto cause = causes.find(group.replicas.front().node);
     const bool is_kept_online = planned.obstacle_of(key, group) == "";
     if (cause == causes.end() || is_kept_online || !is_restarted(input, cause->first)) continue;
-    found.push_back(cluster::kStoreLost.at(
+    found.push_back(cluster::kStoreNotPersistent.at(
         group.path(),
         "The stream's only replica is in " + cause->second + ".",
         "Keep the store on a volume, or scale the stream to three replicas."));

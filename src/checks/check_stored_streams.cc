@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "checks/config_checks.h"
+#include "checks/jetstream_checks.h"
 #include "checks/running_node.h"
 #include "checks/stream_plan.h"
 #include "config/store_key.h"
@@ -12,6 +13,20 @@
 
 // Detects config changes that make a server delete its streams or leave it unable to read them.
 namespace checks {
+
+const findings::Kind kWrongStoreKey(
+    {.id = "wrong-store-key",
+     .severity = findings::Severity::error,
+     .why = "The server would be unable to decrypt its store, and would stay down or lose data.",
+     .explanation =
+         "Encryption cannot be removed from a store. natsctl tests the keys in an edited config "
+         "against the key files in the server's "
+         "store.\n\nWith prev_key, a server converts its streams to the new key, but not its "
+         "consumers or Raft logs. It then fails to start with either key, or starts without its "
+         "consumers. This was observed on versions 2.10.27 through 2.15.1. To rotate the key in a "
+         "cluster, give each server a new, empty store_dir along with the new key. The server then "
+         "resyncs its streams from its peers.",
+     .source = "nats-server server/filestore.go, recoverAEK and consumerFileStore.convertCipher"});
 
 namespace {
 
@@ -27,26 +42,13 @@ const findings::Kind kStreamsOrphaned(
                     "remove a server from a cluster, use `natsctl replace`.",
      .source = "nats-server issue 6838"});
 
-const findings::Kind kStoreLocked(
-    {.id = "store-locked",
-     .severity = findings::Severity::error,
-     .why = "The server would be unable to decrypt its store, and would stay down or lose data.",
-     .explanation =
-         "natsctl tests the keys in an edited config against the key files in the server's "
-         "store.\n\nWith prev_key, a server converts its streams to the new key, but not its "
-         "consumers or Raft logs. It then fails to start with either key, or starts without its "
-         "consumers. This was observed on versions 2.10.27 through 2.15.1. To rotate the key in a "
-         "cluster, give each server a new, empty store_dir along with the new key. The server then "
-         "resyncs its streams from its peers.",
-     .source = "nats-server server/filestore.go, recoverAEK and consumerFileStore.convertCipher"});
-
 const findings::Kind kStoreKeyUnverified(
     {.id = "store-key-unverified",
      .severity = findings::Severity::risk,
      .why = "If the key has changed, the server will be unable to decrypt its store.",
      .explanation = "The config was edited, and natsctl cannot confirm that jetstream.key is "
                     "unchanged. A server fails to start with a different key unless the old one is "
-                    "set as prev_key, and even that has limitations; see store-locked."});
+                    "set as prev_key, and even that has limitations; see wrong-store-key."});
 
 struct StoredAssets {
   std::size_t streams = 0;
@@ -91,7 +93,8 @@ findings::Findings check_previous_key(const RunningNode& running) {
     return {};
 
   const auto& version = running.input.plan.release.version;
-  const auto* remedy = "Restore the key. See `natsctl explain store-locked` for how to rotate it.";
+  const auto* remedy =
+      "Restore the key. See `natsctl explain wrong-store-key` for how to rotate it.";
   // A version newer than the rule catalog may re-encrypt the entire store.
   if (const auto parsed = nats::Version::parse(version);
       parsed && *parsed > rules::built_in_rules().series.back().last) {
@@ -102,11 +105,12 @@ findings::Findings check_previous_key(const RunningNode& running) {
                     version),
         remedy)};
   }
-  return {kStoreLocked.at(node,
-                          fmt::format("The store can be decrypted only with prev_key, and {} does "
-                                      "not re-encrypt consumers and Raft logs with the new key.",
-                                      version),
-                          remedy)};
+  return {
+      kWrongStoreKey.at(node,
+                        fmt::format("The store can be decrypted only with prev_key, and {} does "
+                                    "not re-encrypt consumers and Raft logs with the new key.",
+                                    version),
+                        remedy)};
 }
 
 findings::Findings check_store_key(const RunningNode& running) {
@@ -117,8 +121,8 @@ findings::Findings check_store_key(const RunningNode& running) {
   const auto access =
       config::find_store_access(running.executor, node, running.sample, running.config);
   // In a Pod without a shell, every file seems to be missing.
-  const bool is_unknown = !access || (*access == StoreAccess::unencrypted &&
-                                      platform::traits_of(node.executor).starts_from_template);
+  const bool is_unknown =
+      !access || (*access == StoreAccess::unencrypted && platform::uses_pod_template(node));
   if (is_unknown) {
     if (!is_restarted(running.input, node.name)) return {};
     return {kStoreKeyUnverified.at(
@@ -130,10 +134,10 @@ findings::Findings check_store_key(const RunningNode& running) {
 
   if (*access == StoreAccess::previous_key) return check_previous_key(running);
   if (*access != StoreAccess::none) return {};
-  return {
-      kStoreLocked.at(node.name,
-                      "Neither key nor prev_key in the config can decrypt the store.",
-                      "Restore the key. See `natsctl explain store-locked` for how to rotate it.")};
+  return {kWrongStoreKey.at(
+      node.name,
+      "Neither key nor prev_key in the config can decrypt the store.",
+      "Restore the key. See `natsctl explain wrong-store-key` for how to rotate it.")};
 }
 
 }  // namespace

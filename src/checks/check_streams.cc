@@ -133,7 +133,7 @@ findings::Findings check_streams(const Input& input) {
       }
     }
 
-    if (input.occasion == Occasion::before_run && forgets_message_ids(group.replicas.front()) &&
+    if (input.phase == CheckPhase::before_run && forgets_message_ids(group.replicas.front()) &&
         has_restarted_replica(input, group))
       found.push_back(kDuplicateWindowReset.at(
           group.path(),

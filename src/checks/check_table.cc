@@ -23,12 +23,12 @@ namespace checks {
 
 // NOLINTNEXTLINE(readability-function-size): one row per check
 const std::vector<Check>& check_table() {
-  using enum Occasion;
+  using enum CheckPhase;
   using enum Needs;
   static const std::vector<Check> table = {
       // The cluster
       {check_cluster, snapshot, {before_run, before_reload, before_repair, before_replacement}},
-      {check_cure, snapshot, {before_cure}},
+      {check_recovery_restart, snapshot, {before_recovery_restart}},
       {check_members, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_credentials, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_monitoring, servers, {before_run}},
@@ -42,15 +42,17 @@ const std::vector<Check>& check_table() {
       {check_repair, servers, {before_repair}},
       {check_replacement, live_cluster, {before_replacement}},
       {check_streams, snapshot, {before_run, before_rollback}},
-      {check_store, live_cluster, {before_run, before_rollback, before_cure}},
-      {check_dead_letters, snapshot, {before_run, before_node, before_rollback, before_cure}},
+      {check_store, live_cluster, {before_run, before_rollback, before_recovery_restart}},
+      {check_dead_letters,
+       snapshot,
+       {before_run, before_node, before_rollback, before_recovery_restart}},
       {check_backup, snapshot, {before_run}},
       {check_content_verification, snapshot, {before_run}},
       {check_leaders, servers, {before_run}},
 
       // Version compatibility
       {check_release_change, snapshot, {before_run, before_reload}},
-      {check_pending_release, live_cluster, {before_run, before_node, before_cure}},
+      {check_pending_release, live_cluster, {before_run, before_node, before_recovery_restart}},
       {check_versions, snapshot, {before_run, before_rollback}},
       {check_invalid_requests, live_cluster, {before_run, before_path}},
 
@@ -63,31 +65,38 @@ const std::vector<Check>& check_table() {
         before_replacement,
         before_node,
         before_rollback,
-        before_cure}},
+        before_recovery_restart}},
       {check_users, snapshot, {before_run, before_reload}},
       {check_release_accepts_configs,
        live_cluster,
-       {before_run, before_reload, before_path, before_node, before_rollback, before_cure}},
-      {check_edited_configs, live_cluster, {before_run, before_node, before_rollback, before_cure}},
+       {before_run,
+        before_reload,
+        before_path,
+        before_node,
+        before_rollback,
+        before_recovery_restart}},
+      {check_edited_configs,
+       live_cluster,
+       {before_run, before_node, before_rollback, before_recovery_restart}},
       {check_config_changes,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback, before_cure}},
+       {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_permissions,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback, before_cure}},
+       {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_jetstream_toggle, live_cluster, {before_run, before_reload}},
       {check_certificates,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback, before_cure}},
+       {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_route_credentials,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback, before_cure}},
+       {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_stored_streams,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback, before_cure}},
+       {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_new_files, live_cluster, {before_run, before_reload}},
       {check_directories, live_cluster, {before_run, before_reload}},
-      {check_resources, live_cluster, {before_run, before_reload, before_cure}},
+      {check_resources, live_cluster, {before_run, before_reload, before_recovery_restart}},
 
       // Hosts
       {check_host_access,
@@ -98,11 +107,13 @@ const std::vector<Check>& check_table() {
         before_replacement,
         before_node,
         before_rollback,
-        before_cure}},
-      {check_executors, live_cluster, {before_run, before_reload, before_replacement, before_cure}},
+        before_recovery_restart}},
+      {check_executors,
+       live_cluster,
+       {before_run, before_reload, before_replacement, before_recovery_restart}},
       {check_processes, live_cluster, {before_run}},
       {check_maintenance, live_cluster, {before_run}},
-      {check_commands, live_cluster, {before_run, before_reload, before_cure}},
+      {check_commands, live_cluster, {before_run, before_reload, before_recovery_restart}},
       {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},
@@ -123,7 +134,7 @@ findings::Findings run_checks(const Input& input) {
       for (std::size_t row = 0; row < table.size(); ++row) {
         const auto& check = table[row];
         const bool can_run = check.needs == Needs::snapshot || input.poller != nullptr;
-        if (can_run && check.occasions.contains(input.occasion) &&
+        if (can_run && check.phases.contains(input.phase) &&
             (check.needs == Needs::servers) == (lane == 0))
           by_row[row] = check.run(input);
       }
@@ -134,7 +145,7 @@ findings::Findings run_checks(const Input& input) {
   std::set<std::string> lines;  // deduplicates `found`
   for (auto& some : by_row) {
     for (auto& finding : some) {
-      if (input.occasion == Occasion::before_reload && gates::is_about_stream_health(finding))
+      if (input.phase == CheckPhase::before_reload && gates::is_about_stream_health(finding))
         finding.severity = findings::Severity::note;  // no server stops (I39)
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
@@ -169,7 +180,7 @@ Hosts inspect_hosts(const std::vector<const plan::Node*>& nodes, platform::Execu
 
 // What run_checks() needs beyond the data that it collects from the cluster.
 struct CheckRequest {
-  Occasion occasion;
+  CheckPhase phase;
   const plan::Plan& plan;
   const playbook::Steps& steps;
   std::vector<const plan::Node*> nodes;
@@ -181,7 +192,7 @@ findings::Findings check_live_cluster(const CheckRequest& request, const LiveClu
   const auto configs =
       config::read_server_configs(request.nodes, playbook::file_source_of(request.steps));
   const auto hosts = inspect_hosts(request.nodes, live.executors);
-  return run_checks({.occasion = request.occasion,
+  return run_checks({.phase = request.phase,
                      .plan = request.plan,
                      .steps = request.steps,
                      .release_change = playbook::release_change_of(request.steps),
@@ -207,7 +218,7 @@ findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live) {
-  const auto occasion = playbook::occasion_of(steps);
+  const auto phase = playbook::check_phase_of(steps);
   // Skip Pods that an earlier attempt removed from the meta group. They fail their health checks
   // and have no streams.
   auto checked = plan;
@@ -216,15 +227,15 @@ findings::Findings check_before_run(const plan::Plan& plan,
            cluster::has_left_meta_group(now, node.name);
   });
   auto nodes = all_members(checked);
-  // A cure concerns one server. A broken Pod is replaced with its files, and a later step tests the
+  // A recovery restart concerns one server. A broken Pod is replaced with its files, and a later step tests the
   // template instead.
   std::erase_if(nodes, [&](const plan::Node* node) {
-    if (occasion != Occasion::before_cure) return false;
+    if (phase != CheckPhase::before_recovery_restart) return false;
     if (!base::contains(playbook::members_of(steps), node->name)) return true;
     const auto facts = live.executors.at(node->name)->facts();
     return facts && facts->is_outdated && !facts->is_ready;
   });
-  return check_live_cluster({occasion, checked, steps, nodes, now, {}}, live);
+  return check_live_cluster({phase, checked, steps, nodes, now, {}}, live);
 }
 
 findings::Findings check_release_on_path(plan::Plan plan,
@@ -234,12 +245,12 @@ findings::Findings check_release_on_path(plan::Plan plan,
   auto found = release::complete_releases(plan, now, live.executors, download);
   findings::append(
       found,
-      check_live_cluster({Occasion::before_path, plan, {}, all_members(plan), now, {}}, live));
+      check_live_cluster({CheckPhase::before_path, plan, {}, all_members(plan), now, {}}, live));
   return found;
 }
 
 // NOLINTNEXTLINE(readability-function-size): each parameter is one input of the checks
-findings::Findings check_nodes(Occasion occasion,
+findings::Findings check_nodes(CheckPhase phase,
                                const plan::Plan& plan,
                                const playbook::Steps& steps,
                                const std::vector<std::string>& nodes,
@@ -249,7 +260,7 @@ findings::Findings check_nodes(Occasion occasion,
   for (const auto& name : nodes)
     members.push_back(plan.find(name));
   const auto now = live.poller.fetch(cluster::Freshness::health());
-  return check_live_cluster({occasion, plan, steps, members, now, before}, live);
+  return check_live_cluster({phase, plan, steps, members, now, before}, live);
 }
 
 }  // namespace checks

@@ -23,7 +23,7 @@ enum class Needs {
 struct Check {
   std::function<findings::Findings(const Input&)> run;
   Needs needs;
-  std::set<Occasion> occasions;
+  std::set<CheckPhase> phases;
 };
 
 const std::vector<Check>& check_table();
@@ -52,7 +52,7 @@ findings::Findings check_release_on_path(plan::Plan plan,
                                          const release::DownloadOptions& download = {});
 
 // Runs the checks for the nodes that a run is about to change or to roll back, on new samples.
-findings::Findings check_nodes(Occasion occasion,
+findings::Findings check_nodes(CheckPhase phase,
                                const plan::Plan& plan,
                                const playbook::Steps& steps,
                                const std::vector<std::string>& nodes,

@@ -56,7 +56,7 @@ findings::Findings check_temp_certificates(const Input& input, const std::string
     if (temp_config.find(file) == std::string::npos) continue;
     const auto text = input.executors.at(temp.node.name)->read_file(file);
     if (!text && text.error().code == base::ErrorCode::inconclusive)
-      return {platform::kTempNodeRefused.at(temp.node.name, text.error().what + ".")};
+      return {platform::kTempNodeNotCreated.at(temp.node.name, text.error().what + ".")};
   }
   return {};
 }
@@ -71,7 +71,7 @@ findings::Findings check_temp_node(const Input& input) {
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
 
-  const bool is_pod = platform::traits_of(input.plan.nodes.front().executor).starts_from_template;
+  const bool is_pod = platform::uses_pod_template(input.plan);
   // Unreadable configs have their own finding, which can be accepted only for Pods.
   const bool has_configs =
       std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
@@ -86,14 +86,14 @@ findings::Findings check_temp_node(const Input& input) {
   } else if (lacks_acceptance) {
     // A best-effort temporary node is skipped rather than prompting the operator again (I29).
     const auto risk = findings::blocking(of_config, input.plan.policy.accept).front();
-    found.push_back(platform::kTempNodeRefused.at(
+    found.push_back(platform::kTempNodeNotCreated.at(
         node.name,
         risk.what,
         fmt::format(
             "If the temporary node should be allowed to read these files, accept the {} risk.",
             risk.id)));
   } else if (has_configs || is_pod) {
-    found.push_back(platform::kTempNodeRefused.at(
+    found.push_back(platform::kTempNodeNotCreated.at(
         node.name,
         fmt::format("The temporary node's config cannot be created: {}.", config.error().what)));
   }

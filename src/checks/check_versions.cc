@@ -62,7 +62,7 @@ findings::Findings test_running_binaries(const Input& input, rules::Facts& facts
 findings::Findings check_versions(const Input& input) {
   findings::Findings found;
   auto facts = version_facts(input.plan, input.now, input.configs);
-  if (input.occasion == Occasion::before_rollback) {
+  if (input.phase == CheckPhase::before_rollback) {
     facts.rollback = rules::Rollback::none;
   } else {
     facts.restarts = playbook::has_effect(input.steps, playbook::Effect::restarts_server);
@@ -74,8 +74,8 @@ findings::Findings check_versions(const Input& input) {
   // path.
   const auto hops = rules::recommended_hops(rules::built_in_rules(), facts);
   for (auto& finding : found) {
-    if (finding.id == "skip-releases" && input.release_change == playbook::ReleaseChange::none &&
-        !hops.empty())
+    if (finding.id == rules::kSeriesSkipped &&
+        input.release_change == playbook::ReleaseChange::none && !hops.empty())
       finding.remedy = fmt::format("Set the Pod template to {} first.", hops.front().text());
   }
   return found;

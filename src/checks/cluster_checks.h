@@ -8,6 +8,7 @@ namespace checks {
 
 extern const findings::Kind kUnlistedServers;
 extern const findings::Kind kTunnelFailed;
+extern const findings::Kind kWrongServer;
 
 // Checks that each server matches its entry in the plan, is healthy, and has a route to every peer,
 // and that the peers have enough spare connections to take over its clients.
@@ -45,6 +46,6 @@ bool has_outage(const Input& input);
 
 // Reports what is interrupted or lost when a faulty server restarts, and checks the version that it
 // starts with.
-findings::Findings check_cure(const Input& input);
+findings::Findings check_recovery_restart(const Input& input);
 
 }  // namespace checks

@@ -10,6 +10,8 @@
 // Preflight checks for the hosts, the target release and the temporary node.
 namespace checks {
 
+extern const findings::Kind kDiskFull;
+
 // Reports each host that cannot be inspected. All other checks skip such hosts.
 findings::Findings check_host_access(const Input& input);
 

@@ -9,6 +9,8 @@ namespace checks {
 
 // The note reported for each stream or consumer whose data will be copied to other servers, whether
 // to avoid downtime or as part of a move or repair.
+extern const findings::Kind kStorageLimit;
+extern const findings::Kind kWrongStoreKey;
 extern const findings::Kind kStreamCopied;
 
 // The note reported for each stream or consumer that is briefly offline instead of being scaled.
@@ -16,7 +18,7 @@ extern const findings::Kind kShortOutage;
 
 // The risk of losing data that is stored only on a JetStream peer that is about to be removed.
 // check_repair() reports it once per such peer.
-extern const findings::Kind kPeerDataLost;
+extern const findings::Kind kOnlyReplicaOnPeer;
 
 // The note reported when routes, client URLs or other settings still refer to a removed server.
 extern const findings::Kind kStillReferenced;

@@ -2,6 +2,8 @@
 #include "checks/resource_limits.h"
 
 #include "base/first_few.h"
+#include "checks/host_checks.h"
+#include "checks/jetstream_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "findings/not_checked.h"
 #include "rules/changes.h"
@@ -15,8 +17,6 @@
 // The consequences of exceeded limits were observed with 2.9.10, 2.10.27 and 2.15.1, standalone and
 // clustered.
 namespace checks {
-
-namespace {
 
 const findings::Kind kStorageLimit(
     {.id = "storage-limit",
@@ -32,6 +32,8 @@ const findings::Kind kStorageLimit(
      .source = "nats-server server/jetstream.go (dynJetStreamConfig), server/stream.go "
                "(checkAllLimits), PR 8503"});
 
+namespace {
+
 const findings::Kind kStorageOvercommitted(
     {.id = "storage-overcommitted",
      .severity = findings::Severity::risk,
@@ -41,27 +43,12 @@ const findings::Kind kStorageOvercommitted(
          "restart. Versions 2.12.5 and later load the existing streams anyway. See `natsctl "
          "explain storage-limit`."});
 
-const findings::Kind kStoreDiskFull(
-    {.id = "store-disk-full",
-     .severity = findings::Severity::error,
-     .why = "A server disables JetStream when its disk is full.",
-     .explanation = "A server writes indexes and Raft logs at startup. natsctl requires free space "
-                    "of 16 MiB plus 1% of the stored data after the release has been staged."});
-
 const findings::Kind kMemoryLimit(
     {.id = "memory-limit",
      .severity = findings::Severity::note,
      .why = "The kernel kills a server that exceeds its cgroup memory limit.",
      .explanation = "The server's memory streams can grow beyond its cgroup memory limit. This is "
                     "true with or without the upgrade."});
-
-const findings::Kind kEncryptionKeyMissing(
-    {.id = "encryption-key-missing",
-     .severity = findings::Severity::error,
-     .why = "The server would be unable to read its streams after a restart.",
-     .explanation = "The server's stream files are encrypted, but the config on disk has no "
-                    "`jetstream.key`. Encryption cannot be removed from an existing store, and the "
-                    "server will not start without the key."});
 
 const findings::Kind kOpenFilesLimit(
     {.id = "open-files-limit",
@@ -169,11 +156,10 @@ void check_store_disk(findings::Findings& found, const NextStart& next, const na
   }
   const auto required = kMinFreeAtStart + jsz.storage / kMinDataPerIndexByte;
   if (free_at_start(next) >= required) return;
-  found.push_back(
-      kStoreDiskFull.at(next.node.name,
-                        fmt::format("The disk holding the JetStream store has only {} free.",
-                                    bytes(free_at_start(next))),
-                        fmt::format("Make sure at least {} is free.", bytes(required))));
+  found.push_back(kDiskFull.at(next.node.name,
+                               fmt::format("The disk holding the JetStream store has only {} free.",
+                                           bytes(free_at_start(next))),
+                               fmt::format("Make sure at least {} is free.", bytes(required))));
 }
 
 // Reports accounts above their limit. Their streams look healthy but reject every message.
@@ -273,9 +259,9 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
 
   if (next.resources.has_encrypted_streams && options.key.empty()) {
     found.push_back(
-        kEncryptionKeyMissing.at(next.node.name,
-                                 "The server's streams are encrypted, but its config has no key.",
-                                 "Restore jetstream.key in the config."));
+        kWrongStoreKey.at(next.node.name,
+                          "The server's streams are encrypted, but its config has no key.",
+                          "Restore jetstream.key in the config."));
   }
 }
 

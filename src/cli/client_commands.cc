@@ -2,7 +2,7 @@
 
 // The drain and rebalance commands: move clients without stopping a server.
 #include "cli/command.h"
-#include "upgrade/move_clients.h"
+#include "commands/move_clients.h"
 
 #include <memory>
 
@@ -14,26 +14,22 @@ Command drain_command() {
   return {"drain",
           "Move a node's clients to other servers without stopping the node",
           [](CLI::App& app) -> Run {
-            auto options = std::make_shared<upgrade::MoveOptions>();
-            app.add_option("NODE", options->node, "Name of the node")->required()->type_name("");
-            add_cluster_options(app, options->source);
-            return [options](const Globals& globals) {
-              return upgrade::drain_node(globals, *options);
+            auto node = std::make_shared<std::string>();
+            auto source = std::make_shared<commands::PlanSource>();
+            app.add_option("NODE", *node, "Name of the node")->required()->type_name("");
+            add_cluster_options(app, *source);
+            return [node, source](const Globals& globals) {
+              return commands::drain_node(globals, *source, *node);
             };
           }};
 }
 
 Command rebalance_command() {
   return {"rebalance", "Distribute clients evenly across the servers", [](CLI::App& app) -> Run {
-            auto options = std::make_shared<upgrade::MoveOptions>();
-            add_cluster_options(app, options->source);
-            app.add_option("--max-over-mean",
-                           options->max_over_mean,
-                           "Maximum clients per server, relative to the mean; default 1.2")
-                ->check(CLI::Range(1.0, 100.0).description(""))
-                ->type_name("RATIO");
-            return [options](const Globals& globals) {
-              return upgrade::rebalance_clients(globals, *options);
+            auto source = std::make_shared<commands::PlanSource>();
+            add_cluster_options(app, *source);
+            return [source](const Globals& globals) {
+              return commands::rebalance_clients(globals, *source);
             };
           }};
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "commands/execute_run.h"
+#include "commands/review.h"
+#include "commands/session.h"
+#include "commands/settings.h"
 #include "output/console.h"
 #include "run/exit_code.h"
-#include "upgrade/execute_run.h"
-#include "upgrade/review.h"
-#include "upgrade/session.h"
-#include "upgrade/settings.h"
 #include "web/options.h"
 
 #include <functional>
@@ -21,12 +21,12 @@ class App;
 // entry has a function that registers the command's options and returns the action to run.
 namespace cli {
 
-using Globals = upgrade::Settings;  // the values of the global options
+using Globals = commands::Settings;  // the values of the global options
+using commands::Session;
 using output::fail;
 using output::print;
 using output::print_error;
 using output::print_line;
-using upgrade::Session;
 
 // Executes the command and returns natsctl's exit code.
 using Run = std::function<int(const Globals&)>;
@@ -85,26 +85,32 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
 // Adds the Kubernetes options --namespace, --kube-context and --kubeconfig to a command.
 void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group);
 
-// Adds the arguments that select a cluster and a target release.
-void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
+// Adds the arguments that select a cluster.
+void add_cluster_options(CLI::App& app, commands::PlanSource& source);
 
-// Adds the arguments that select a cluster, a target release and a playbook.
-void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
+// Adds --to, --binary and --image, which select a release.
+void add_release_options(CLI::App& app, commands::PlanSource& source);
+
+// Adds the arguments that select a cluster, a target release and the path to it.
+void add_target_options(CLI::App& app, commands::PlanSource& source);
+
+// Adds the arguments of add_target_options(), --playbook and --keep-online.
+void add_plan_options(CLI::App& app, commands::PlanSource& source);
 
 // Adds --keep-online, which add_plan_options() includes.
-void add_keep_online_option(CLI::App& app, upgrade::PlanSource& source);
+void add_keep_online_option(CLI::App& app, commands::PlanSource& source);
 
 // Adds the host maintenance options --run, --run-local and --reboot to a command.
-void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source);
+void add_maintenance_options(CLI::App& app, commands::PlanSource& source);
 
 // Adds the options of a command that executes or resumes a run.
-void add_run_options(CLI::App& app, upgrade::RunOptions& options);
+void add_run_options(CLI::App& app, commands::RunOptions& options);
 
 // Adds --web, which serves a live status page, and the related TLS options.
 void add_web_options(CLI::App& app, web::Options& options);
 
 // Adds --take-over, which lets a command acquire the lease of a dead natsctl process before the
 // lease expires.
-void add_take_over_option(CLI::App& app, upgrade::RunOptions& options);
+void add_take_over_option(CLI::App& app, commands::RunOptions& options);
 
 }  // namespace cli

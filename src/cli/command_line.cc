@@ -11,7 +11,7 @@
 #include "cli/help.h"
 #include "cli/man_pages.h"
 #include "cli/sudo_password.h"
-#include "upgrade/acceptance.h"
+#include "commands/acceptance.h"
 #include "web/access.h"
 
 #include <array>
@@ -185,12 +185,12 @@ std::string make_absolute_if_path(const CLI::App& command,
   const bool is_path = option != nullptr
                            ? base::contains(kPathTypes, option->get_type_name())
                            : cluster != nullptr && cluster->results() == std::vector{value} &&
-                                 upgrade::PlanSource{.locations = {value}}.is_file();
+                                 commands::PlanSource{.locations = {value}}.is_file();
   return is_path && !value.empty() ? run::fs::absolute(value).string() : value;
 }
 
 // Returns arguments that repeat this command from any directory. Omits --state-dir, which the later
-// command adds itself, and --save, because the plan is already saved.
+// command adds itself.
 std::vector<std::string> repeatable_arguments(const CLI::App& command,
                                               const std::vector<const char*>& words) {
   std::vector<std::string> arguments;
@@ -209,7 +209,7 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
       continue;
     }
     const auto value = name == word ? words[++i] : word.substr(name.size() + 1);
-    if (name != "--state-dir" && name != "--save")
+    if (name != "--state-dir")
       arguments.insert(arguments.end(), {name, make_absolute_if_path(command, option, value)});
   }
   return arguments;
@@ -248,7 +248,7 @@ bool add_acceptances(Globals& globals,
     given.add(entry);
     globals.accept.add(entry);
   }
-  return upgrade::has_known_ids(given, origin);
+  return commands::has_known_ids(given, origin);
 }
 
 bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {

@@ -89,13 +89,13 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
       ->group(group);
 }
 
-void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
+void add_cluster_options(CLI::App& app, commands::PlanSource& source) {
   app.add_option("CLUSTER",
                  source.locations,
                  "A plan file or a server URL: http://HOST:8222, or nats://HOST:4222 with system "
                  "account credentials")
       ->type_name("");
-  const char* group = "Release";
+  const char* group = "Cluster discovery (instead of a plan file)";
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
     return app.add_option(name, value, description)->type_name(type)->group(group);
   };
@@ -103,18 +103,6 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
       [&](const char* name, auto& value, const char* type, const char* description) {
         add(name, value, type, description)->delimiter(',')->allow_extra_args(false);
       };
-  add("--to,--release", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest");
-  add("--binary", source.binary, "FILE", "Binary to install; default: the official release");
-  add("--image",
-      source.image,
-      "IMAGE",
-      "Image to run; default: the current image at the target version");
-  add_list("--via",
-           source.via,
-           "VERSIONS",
-           "Intermediate versions, such as 2.12,2.14, or none; default: the safest path");
-
-  group = "Cluster discovery (instead of a plan file)";
   auto& search = source.search;
   add_list("--ssh", search.hosts, "HOSTS", "Hosts running the servers or containers: h1,user@h2");
   add("--ssh-config", search.ssh_config, "FILE", "ssh config file; default ~/.ssh/config");
@@ -125,10 +113,33 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   add("--socket", search.socket, "FILE", "Container runtime socket");
   add("--statefulset", search.stateful_set, "NAME", "StatefulSet that runs the servers");
   add_kubernetes_options(app, search.kubernetes, group);
-  add("--save", source.save, "FILE", "Also write the plan to this new file");
 }
 
-void add_keep_online_option(CLI::App& app, upgrade::PlanSource& source) {
+void add_release_options(CLI::App& app, commands::PlanSource& source) {
+  const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
+    app.add_option(name, value, description)->type_name(type)->group("Release");
+  };
+  add("--to", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest");
+  add("--binary", source.binary, "FILE", "Binary to install; default: the official release");
+  add("--image",
+      source.image,
+      "IMAGE",
+      "Image to run; default: the current image at the target version");
+}
+
+void add_target_options(CLI::App& app, commands::PlanSource& source) {
+  add_release_options(app, source);
+  app.add_option("--via",
+                 source.via,
+                 "Intermediate versions, such as 2.12,2.14, or none; default: the safest path")
+      ->type_name("VERSIONS")
+      ->group("Release")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  add_cluster_options(app, source);
+}
+
+void add_keep_online_option(CLI::App& app, commands::PlanSource& source) {
   app.add_option("--keep-online",
                  source.keep_online,
                  "Streams to scale to R3 during the run: ORDERS,APP/*, all or none")
@@ -137,16 +148,16 @@ void add_keep_online_option(CLI::App& app, upgrade::PlanSource& source) {
       ->allow_extra_args(false);
 }
 
-void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
-  add_cluster_options(app, source);
+void add_plan_options(CLI::App& app, commands::PlanSource& source) {
+  add_target_options(app, source);
   add_keep_online_option(app, source);
   app.add_option(
          "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file")
-      ->each([&source](const std::string&) { source.saves_playbook = true; })
+      ->each([&source](const std::string&) { source.has_playbook_option = true; })
       ->type_name("NAME");
 }
 
-void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source) {
+void add_maintenance_options(CLI::App& app, commands::PlanSource& source) {
   using Reboot = playbook::MaintenanceOptions::Reboot;
   const char* group = "Host maintenance";
   auto& options = source.maintenance;
@@ -165,7 +176,7 @@ void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source) {
       ->group(group);
 }
 
-void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
+void add_run_options(CLI::App& app, commands::RunOptions& options) {
   app.add_option(
          "--deadline", options.deadline, "Pause the run after this duration, for example 30m")
       ->type_name("DURATION");
@@ -177,7 +188,7 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
       ->check(one_of({"first-node", "each-node", "never"}));
   app.add_option("--hold-while",
                  options.hold_while,
-                 "Before each node, wait until this shell command returns exit code 1")
+                 "Before a server is changed, wait until this shell command exits with 1")
       ->type_name("COMMAND")
       ->check([](const std::string& command) -> std::string {
         return command.empty() ? "the command is empty" : "";
@@ -213,7 +224,7 @@ void add_web_options(CLI::App& app, web::Options& options) {
       ->needs(web);
 }
 
-void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
+void add_take_over_option(CLI::App& app, commands::RunOptions& options) {
   app.add_flag("--take-over", options.take_over, "Take over the unexpired lease of a crashed run");
 }
 

@@ -2,9 +2,9 @@
 #include "cli/completion.h"
 
 #include "base/text.h"
+#include "commands/acceptance.h"
 #include "playbook/playbook_reader.h"
 #include "run/run_store.h"
-#include "upgrade/acceptance.h"
 
 #include <map>
 #include <memory>
@@ -128,7 +128,7 @@ Completions complete_option_value(CLI::Option& option, const TypedWords& typed) 
     for (const auto& id : run::RunStore(typed.state_directory).runs())
       found.descriptions[id];
   } else if (name == "ID" || name == "--accept") {
-    for (const auto& kind : upgrade::finding_catalog()) {
+    for (const auto& kind : commands::finding_catalog()) {
       if (name == "ID" || kind.severity == findings::Severity::risk)
         found.descriptions[kind.id] = name_of(kind.severity);
     }

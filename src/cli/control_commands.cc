@@ -2,7 +2,7 @@
 
 // The resume, pause, abort and rollback commands: control an existing run.
 #include "cli/command.h"
-#include "upgrade/control.h"
+#include "commands/control.h"
 
 #include <memory>
 
@@ -12,8 +12,8 @@ namespace cli {
 
 namespace {
 
-std::shared_ptr<upgrade::ControlOptions> add_run_argument(CLI::App& app) {
-  auto options = std::make_shared<upgrade::ControlOptions>();
+std::shared_ptr<commands::ControlOptions> add_run_argument(CLI::App& app) {
+  auto options = std::make_shared<commands::ControlOptions>();
   app.add_option("RUN", options->run, "Run ID or a unique part of it; default: the latest run")
       ->type_name("");
   return options;
@@ -34,7 +34,7 @@ Command control_command(const std::string& name,
                            "Check and preview the rollback without running it");
             }
             return [options, request](const Globals& globals) {
-              return upgrade::send_or_execute(globals, *options, request);
+              return commands::send_or_execute(globals, *options, request);
             };
           }};
 }
@@ -48,7 +48,7 @@ Command resume_command() {
             auto options = add_run_argument(app);
             add_run_options(app, options->run_options);
             return [options](const Globals& globals) {
-              return upgrade::resume_run(globals, *options);
+              return commands::resume_run(globals, *options);
             };
           }};
 }

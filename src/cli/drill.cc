@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The drill command: finds the applications that would not survive the restart of their server.
-#include "upgrade/drill.h"
+#include "commands/drill.h"
 
 #include "cli/command.h"
 
@@ -16,7 +16,7 @@ Command drill_command() {
       "drill",
       "Close one connection per application to test whether it reconnects",
       [](CLI::App& app) -> Run {
-        auto options = std::make_shared<upgrade::DrillOptions>();
+        auto options = std::make_shared<commands::DrillOptions>();
         add_cluster_options(app, options->source);
         app.add_option("--exclude", options->exclude, "Applications to skip, such as 'APP/bill*'")
             ->allow_extra_args(false)
@@ -27,7 +27,7 @@ Command drill_command() {
             ->type_name("DURATION");
         app.add_flag("-y,--yes", options->yes, "Skip the confirmation");
         app.add_flag("--dry-run", options->dry_run, "List the applications without testing them");
-        return [options](const Globals& globals) { return upgrade::run_drill(globals, *options); };
+        return [options](const Globals& globals) { return commands::run_drill(globals, *options); };
       }};
 }
 

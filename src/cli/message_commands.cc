@@ -3,11 +3,11 @@
 // The sub, pub and request commands: minimal clients, so that the tutorial needs no other tool.
 #include "base/clock.h"
 #include "cli/command.h"
+#include "commands/runbook.h"
+#include "commands/session.h"
 #include "net/simple_client.h"
 #include "output/event_format.h"
 #include "plan/nats_context.h"
-#include "upgrade/runbook.h"
-#include "upgrade/session.h"
 
 #include <algorithm>
 
@@ -22,7 +22,6 @@ struct TrafficOptions {
   std::vector<std::string> servers;
   std::string subject;
   std::string data;
-  std::string queue;
   int count = 0;
   std::string interval = "0s";
   std::string timeout = "2s";
@@ -88,7 +87,7 @@ int sub(const Globals& globals, const TrafficOptions& options) {
 
   const auto result = net::subscribe(connect_options(globals, options),
                                      options.subject,
-                                     options.queue,
+
                                      subscription,
                                      globals.graceful());
   return result ? run::kSuccess : fail(result.error(), run::kInternalError);
@@ -114,7 +113,7 @@ int pub(const Globals& globals, const TrafficOptions& options) {
 
 int request(const Globals& globals, const TrafficOptions& options) {
   if (!options.plan.empty()) {
-    return upgrade::send_stream_request(
+    return commands::send_stream_request(
         globals, {options.plan, options.account, options.subject, options.data});
   }
   if (const auto timeout = base::parse_duration(options.timeout); !timeout) {
@@ -133,7 +132,6 @@ Command sub_command() {
   return {
       "sub", "Subscribe to a subject and print its messages", [](CLI::App& app) -> Run {
         auto options = add_client_options(app);
-        app.add_option("--queue", options->queue, "Queue group to join")->type_name("GROUP");
         app.add_option("--count", options->count, "Exit after this many messages")->type_name("N");
         return [options](const Globals& globals) { return sub(globals, *options); };
       }};

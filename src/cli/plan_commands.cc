@@ -2,8 +2,8 @@
 
 // The check, explain and runbook commands. Read-only.
 #include "cli/command.h"
-#include "upgrade/acceptance.h"
-#include "upgrade/runbook.h"
+#include "commands/acceptance.h"
+#include "commands/runbook.h"
 
 #include <CLI/CLI.hpp>
 
@@ -11,13 +11,13 @@ namespace cli {
 
 namespace {
 
-using PlanFunction = int (*)(const Globals&, const upgrade::PlanSource&);
+using PlanFunction = int (*)(const Globals&, const commands::PlanSource&);
 
 Command command_for_plan(std::string name, std::string summary, PlanFunction function) {
   return {std::move(name), std::move(summary), [function](CLI::App& app) -> Run {
-            auto source = std::make_shared<upgrade::PlanSource>();
+            auto source = std::make_shared<commands::PlanSource>();
             add_plan_options(app, *source);
-            if (function != upgrade::show_runbook) add_maintenance_options(app, *source);
+            if (function != commands::show_runbook) add_maintenance_options(app, *source);
             return
                 [function, source](const Globals& globals) { return function(globals, *source); };
           }};
@@ -28,20 +28,20 @@ Command command_for_plan(std::string name, std::string summary, PlanFunction fun
 Command check_command() {
   return command_for_plan("check",
                           "Check whether the cluster can be upgraded, and to which version",
-                          upgrade::check_plan);
+                          commands::check_plan);
 }
 
 Command runbook_command() {
   return command_for_plan("runbook",
                           "Print the upgrade as a Markdown runbook for reviewers and operators",
-                          upgrade::show_runbook);
+                          commands::show_runbook);
 }
 
 Command explain_command() {
   return {"explain", "Explain a finding or an exit reason", [](CLI::App& app) -> Run {
             auto id = std::make_shared<std::string>();
             app.add_option("ID", *id, "Finding ID; omit to list all IDs")->type_name("");
-            return [id](const Globals& globals) { return upgrade::explain_finding(globals, *id); };
+            return [id](const Globals& globals) { return commands::explain_finding(globals, *id); };
           }};
 }
 

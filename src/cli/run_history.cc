@@ -2,7 +2,7 @@
 
 // The runs, report and journal commands: show past runs.
 #include "cli/command.h"
-#include "upgrade/history.h"
+#include "commands/history.h"
 
 #include <memory>
 
@@ -24,20 +24,20 @@ std::shared_ptr<Options> run_option(CLI::App& app) {
 
 Command runs_command() {
   return {"runs", "List all runs and their results", [](CLI::App&) -> Run {
-            return upgrade::list_runs;
+            return commands::list_runs;
           }};
 }
 
 Command report_command() {
   return {"report", "Show the steps and the result of a run", [](CLI::App& app) -> Run {
-            auto options = run_option<upgrade::ReportOptions>(app);
+            auto options = run_option<commands::ReportOptions>(app);
             app.add_option("--html", options->html, "Write the report as an HTML page to this file")
                 ->type_name("FILE");
             app.add_option("--junit", options->junit, "Write the report as JUnit XML to this file")
                 ->type_name("FILE");
             add_web_options(app, options->web);
             return [options](const Globals& globals) {
-              return upgrade::show_report(globals, *options);
+              return commands::show_report(globals, *options);
             };
           }};
 }
@@ -46,12 +46,12 @@ Command journal_command() {
   return {"journal",
           "Replay or follow the output of a run; -v shows every step",
           [](CLI::App& app) -> Run {
-            auto options = run_option<upgrade::JournalOptions>(app);
+            auto options = run_option<commands::JournalOptions>(app);
             app.add_flag("-f,--follow",
                          options->follow,
                          "Follow the run until it stops; works from any terminal");
             return [options](const Globals& globals) {
-              return upgrade::show_journal(globals, *options);
+              return commands::show_journal(globals, *options);
             };
           }};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The status command: prints the cluster table, once or continuously.
-#include "upgrade/status.h"
+#include "commands/status.h"
 
 #include "cli/command.h"
 
@@ -16,14 +16,12 @@ Command status_command() {
       "status",
       "Show the status of every node; exit with code 3 if any is unhealthy",
       [](CLI::App& app) -> Run {
-        auto options = std::make_shared<upgrade::StatusOptions>();
+        auto options = std::make_shared<commands::StatusOptions>();
         add_cluster_options(app, options->source);
-        for (const auto* unused : {"--to", "--binary", "--image", "--via"})
-          app.remove_option(app.get_option(unused));
         app.add_flag("-w,--watch", options->watch, "Refresh until interrupted");
         app.add_option("--interval", options->interval, "Refresh interval")->type_name("DURATION");
         return
-            [options](const Globals& globals) { return upgrade::show_status(globals, *options); };
+            [options](const Globals& globals) { return commands::show_status(globals, *options); };
       }};
 }
 

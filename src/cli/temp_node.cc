@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The add-temp-node and remove-temp-node commands: manage the temporary node for manual upgrades.
-#include "upgrade/temp_node.h"
+#include "commands/temp_node.h"
 
 #include "cli/command.h"
 
@@ -15,15 +15,17 @@ namespace {
 
 Command make_temp_node_command(const std::string& name, const std::string& summary, bool add) {
   return {name, summary, [add](CLI::App& app) -> Run {
-            auto options = std::make_shared<upgrade::TempNodeOptions>();
-            add_cluster_options(app, options->source);
-            if (add)
+            auto options = std::make_shared<commands::TempNodeOptions>();
+            if (add) {
+              add_release_options(app, options->source);
               app.add_flag("--access-only",
                            options->access_only,
                            "Accept no clients; only give natsctl access to every account");
+            }
+            add_cluster_options(app, options->source);
             add_take_over_option(app, options->run_options);
             return [options, add](const Globals& globals) {
-              return upgrade::change_temp_node(globals, *options, add);
+              return commands::change_temp_node(globals, *options, add);
             };
           }};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The upgrade, reload, restart, repair and replace commands.
-#include "upgrade/upgrade.h"
+#include "commands/upgrade.h"
 
 #include "cli/command.h"
 #include "nats/version.h"
@@ -24,13 +24,14 @@ bool is_same_series(const std::string& one, const std::string& other) {
 
 // If `restart` installs a new version on one host, it would do so on the others too. In that case,
 // continue as `upgrade`, which takes over the paused run.
-int run_operation(Globals globals, upgrade::UpgradeOptions options) {
-  const auto result = upgrade::upgrade_cluster(globals, options);
+int run_operation(Globals globals, commands::UpgradeOptions options) {
+  const auto result = commands::upgrade_cluster(globals, options);
   const auto& version = result.installed_version;
-  if (version.empty() || options.source.playbook != "restart" || !options.source.only.empty())
+  if (version.empty() || options.source.playbook != playbook::kRestart ||
+      !options.source.only.empty())
     return result.exit_code;
 
-  options.source.playbook = "rolling";
+  options.source.playbook = playbook::kUpgrade;
   options.source.to = version;
   auto& arguments = globals.arguments;
   if (const auto command = std::ranges::find(arguments, "restart"); command != arguments.end())
@@ -44,10 +45,10 @@ int run_operation(Globals globals, upgrade::UpgradeOptions options) {
     return result.exit_code;
   }
   output::print_error("continuing as an upgrade to " + version);
-  return upgrade::upgrade_cluster(globals, options).exit_code;
+  return commands::upgrade_cluster(globals, options).exit_code;
 }
 
-using upgrade::UpgradeOptions;
+using commands::UpgradeOptions;
 
 void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
   add_plan_options(app, options.source);
@@ -106,7 +107,7 @@ void add_replace_options(CLI::App& app, UpgradeOptions& options) {
 
 void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   auto& source = options.source;
-  source.playbook = "restart";
+  source.playbook = playbook::kRestart;
   add_cluster_options(app, source);
   add_keep_online_option(app, source);
   app.add_option("--only", source.only, "Restart only these servers")
@@ -132,7 +133,7 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
   return [options, dry_run](const Globals& globals) {
     auto& source = options->source;
     source.needs_release = source.playbook.empty();
-    return *dry_run ? upgrade::show_plan(globals, source) : run_operation(globals, *options);
+    return *dry_run ? commands::show_plan(globals, source) : run_operation(globals, *options);
   };
 }
 

@@ -4,10 +4,10 @@
 #include "base/text.h"
 #include "base/workers.h"
 #include "cluster/client_library.h"
-#include "playbook/forecast.h"
-#include "playbook/large_clusters.h"
+#include "playbook/drain_policy.h"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <vector>
 
@@ -49,14 +49,19 @@ int total_of(const Load& load) {
   return total;
 }
 
-Load excess(const Load& load, const playbook::Step& step) {
+Load excess(const Load& load) {
   if (load.empty()) return {};
   const double mean = total_of(load) / static_cast<double>(load.size());
-  const double limit = playbook::client_limit(step, mean);
+  constexpr double kMaxOverMean = 1.2;
+  constexpr double kRoundingError = 1e-9;
+  const double limit = std::ceil(mean * kMaxOverMean - kRoundingError);
   if (std::ranges::all_of(load, [&](const auto& one) { return one.second <= limit; })) return {};
-  // In a large cluster, a further round costs more than a few needless disconnects.
+
+  // Aiming below the limit allows for clients that reconnect to the same server, and aiming above
+  // the mean avoids disconnects. In a large cluster, a further round costs more than those.
   const bool is_large = playbook::has_many_clients(total_of(load));
-  const int target = static_cast<int>(is_large ? mean : playbook::rebalance_target(step, mean));
+  const double halfway = std::max(std::ceil(mean), std::floor((mean + limit) / 2));
+  const int target = static_cast<int>(is_large ? mean : halfway);
   Load result;
   for (const auto& [node, count] : load) {
     if (count > (is_large ? limit : target)) result[node] = count - target;

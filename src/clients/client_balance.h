@@ -4,7 +4,6 @@
 #include "base/result.h"
 #include "cluster/io/poller.h"
 #include "plan/plan.h"
-#include "playbook/step.h"
 
 #include <map>
 #include <string>
@@ -31,9 +30,9 @@ base::Result<Load> clients_by_node(const cluster::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster);
 
-// Returns how many clients a rebalance-clients step should move off each overloaded server. Empty
-// if no server exceeds the step's limit.
-Load excess(const Load& load, const playbook::Step& step);
+// Returns how many clients to move off each overloaded server. Empty if no server has more than 1.2
+// times the mean, rounded up.
+Load excess(const Load& load);
 
 int total_of(const Load& load);
 

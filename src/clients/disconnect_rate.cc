@@ -16,7 +16,7 @@ namespace {
 constexpr int kReconnectIntervals = std::chrono::seconds(5) / kRateInterval;
 
 // Returns the expected short-term variation in the connection count due to normal client churn.
-int count_noise(std::int64_t connections) {
+int expected_churn(std::int64_t connections) {
   return static_cast<int>(std::max<std::int64_t>(1, connections / 2000));
 }
 
@@ -52,7 +52,7 @@ int DisconnectRate::next(bool has_backlog) {
 ReconnectWindow::ReconnectWindow(std::int64_t connections) : before_(connections) {}
 
 int ReconnectWindow::min_batch_size(std::int64_t connections) {
-  return 4 * count_noise(connections);
+  return 4 * expected_churn(connections);
 }
 
 void ReconnectWindow::update(int disconnected, std::int64_t connections) {
@@ -67,7 +67,7 @@ void ReconnectWindow::update(int disconnected, std::int64_t connections) {
 }
 
 int ReconnectWindow::tolerance() const {
-  return std::max(disconnected_ / 10, count_noise(before_));
+  return std::max(disconnected_ / 10, expected_churn(before_));
 }
 
 bool ReconnectWindow::is_open() const {

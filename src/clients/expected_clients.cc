@@ -72,7 +72,8 @@ void ExpectedClients::Presence::add(bool is_subscriber) {
 }
 
 bool ExpectedClients::Group::is_gone(const Key& key) const {
-  if (state == State::untouched || state == State::back || are_leaf_nodes(key.first)) return false;
+  if (state == State::untouched || state == State::reconnected || are_leaf_nodes(key.first))
+    return false;
   return needs_every_instance || has_lost_instances() || (!was_seen && successor.empty());
 }
 
@@ -90,15 +91,15 @@ int ExpectedClients::Group::count_disconnected() const {
 }
 
 int ExpectedClients::Group::count_absent() const {
-  const int back = present.connections - std::min(aftermath.stayed, disconnect.others);
-  const int absent = count_disconnected() - back - aftermath.finished - aftermath.replaced;
+  const int back = present.connections - std::min(outcome.stayed, disconnect.others);
+  const int absent = count_disconnected() - back - outcome.finished - outcome.replaced;
   return absent > 0 && 2 * absent > count_disconnected() ? absent : 0;
 }
 
 // Returns whether at least 75% of the instances on other servers are still connected. This allows
 // for churn, but rules out a scale-down large enough to explain the missing instances.
 bool ExpectedClients::Group::have_others_stayed() const {
-  return 4 * aftermath.stayed >= 3 * disconnect.others;
+  return 4 * outcome.stayed >= 3 * disconnect.others;
 }
 
 findings::Finding ExpectedClients::Group::missing(const std::string& name) const {
@@ -158,7 +159,7 @@ bool ExpectedClients::may_belong_to(const Key& key, nats::ConnInfo rejected) con
 void ExpectedClients::add(const Clients& leaving,
                           const Clients& all,
                           base::WallTime time,
-                          Demand demand) {
+                          Requirement requirement) {
   const bool is_first =
       std::ranges::none_of(groups_, [](const auto& at) { return at.second.initial > 0; });
   fleets_.detect(all);
@@ -199,7 +200,7 @@ void ExpectedClients::add(const Clients& leaving,
       if (is_young) ++group.disconnect.young;
     }
     group.is_young = (is_new || group.is_young) && is_young;
-    group.needs_every_instance = demand == Demand::every_instance;
+    group.needs_every_instance = requirement == Requirement::every_instance;
     group.was_seen = false;
   }
 }
@@ -210,8 +211,8 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   auto& group = at->second;
   if (*closed.stop < group.since) {
     group.was_seen |= group.is_young;  // the application uses short-lived connections
-    if (*closed.stop - closed.start < kShortLife) ++group.aftermath.short_lived;
-    group.has_short_lived |= group.aftermath.short_lived > group.normal_churn();
+    if (*closed.stop - closed.start < kShortLife) ++group.outcome.short_lived;
+    group.has_short_lived |= group.outcome.short_lived > group.normal_churn();
     return End::other;
   }
 
@@ -225,7 +226,7 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   // At least one instance must still reconnect.
   if (has_reacted) return group.expected.connections > 1 ? End::notification : End::other;
   group.was_seen = true;
-  return End::own_accord;
+  return End::voluntary;
 }
 
 void ExpectedClients::remove_finished(const Clients& closed) {
@@ -233,7 +234,7 @@ void ExpectedClients::remove_finished(const Clients& closed) {
     const auto end = note_end(client);
     if (end == End::other) continue;
     auto& group = groups_[key_of(client)];
-    if (end == End::own_accord) --group.disconnect.leaving;
+    if (end == End::voluntary) --group.disconnect.leaving;
     auto& expected = group.expected;
     expected = {std::max(0, expected.connections - 1), std::max(0, expected.subscribers - 1)};
   }
@@ -242,7 +243,7 @@ void ExpectedClients::remove_finished(const Clients& closed) {
 void ExpectedClients::confirm(const Clients& clients) {
   for (const auto& client : clients) {
     auto& group = groups_[key_of(client)];
-    group.state = State::back;
+    group.state = State::reconnected;
     group.present = group.expected;  // the run may end before the next update()
   }
 }
@@ -261,7 +262,7 @@ bool ExpectedClients::is_complete(const Key& key, int finished, const Clients& r
 void ExpectedClients::update(const Clients& connections) {
   for (auto& [key, group] : groups_) {
     group.present = {};
-    group.aftermath = {};
+    group.outcome = {};
   }
 
   fleets_.detect(connections);
@@ -278,7 +279,7 @@ void ExpectedClients::update(const Clients& connections) {
       auto& group = groups_[key];
       // A fleet's churn on the other servers does not explain why moved instances are absent.
       const bool is_churn = group.normal_churn() > 0 && client.start <= group.disconnect.newest;
-      if (end == End::own_accord && !is_churn) ++group.aftermath.finished;
+      if (end == End::voluntary && !is_churn) ++group.outcome.finished;
       continue;
     }
 
@@ -286,22 +287,22 @@ void ExpectedClients::update(const Clients& connections) {
     group.account = client.account;
     group.note_topics(client);
     group.present.add(client.subscriptions > 0);
-    if (client.start <= group.disconnect.newest) ++group.aftermath.stayed;
+    if (client.start <= group.disconnect.newest) ++group.outcome.stayed;
     group.was_seen = true;
   }
 
   const auto newcomers = count_newcomers();
   for (auto& [key, group] : groups_) {
-    if (group.state == State::untouched || group.state == State::back) continue;
+    if (group.state == State::untouched || group.state == State::reconnected) continue;
     for (const auto& [other, count] : newcomers) {
       if (group.count_absent() == 0) break;
-      if (other != key && may_replace(other, key)) group.aftermath.replaced += count;
+      if (other != key && may_replace(other, key)) group.outcome.replaced += count;
     }
     group.lost = std::min(group.lost, group.count_absent());
     // Instances that left after the lame duck notification also count as absent.
     const bool lacks_most = group.count_absent() >= kMinLostInstances && group.have_others_stayed();
     if (is_complete(key, finished[key], rejected) && !lacks_most && !group.has_lost_instances()) {
-      group.state = State::back;
+      group.state = State::reconnected;
       group.lost = 0;
     }
   }
@@ -428,7 +429,7 @@ findings::Findings ExpectedClients::findings() const {
 
 bool ExpectedClients::has_reconnected(const nats::ConnInfo& client) const {
   const auto group = groups_.find(key_of(client));
-  return group != groups_.end() && group->second.state == State::back;
+  return group != groups_.end() && group->second.state == State::reconnected;
 }
 
 ExpectedClients::Count ExpectedClients::count() const {
@@ -436,13 +437,13 @@ ExpectedClients::Count ExpectedClients::count() const {
   for (const auto& [key, group] : groups_) {
     if (group.state == State::untouched || are_leaf_nodes(key.first)) continue;
     ++count.expected;
-    if (!group.is_gone(key)) ++count.back;
+    if (!group.is_gone(key)) ++count.reconnected;
     int present = group.present.connections;
     if (const auto successor = groups_.find({group.successor, key.second});
         successor != groups_.end())
       present += successor->second.present.connections;
     count.instances += group.initial;
-    count.instances_back += std::min(group.initial, present);
+    count.instances_reconnected += std::min(group.initial, present);
   }
   return count;
 }

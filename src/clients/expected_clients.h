@@ -37,14 +37,14 @@ class ExpectedClients {
 
   // Specifies how many of an application's instances must reconnect: at least one, or all of them.
   // Optional operations, such as rebalancing clients, require all instances.
-  enum class Demand { application, every_instance };
+  enum class Requirement { application, every_instance };
 
   // Records that the clients in `leaving` are being disconnected, and starts expecting their
   // applications to reconnect. `all` is every client connected at `time`, including `leaving`.
   void add(const Clients& leaving,
            const Clients& all,
            base::WallTime time,
-           Demand demand = Demand::application);
+           Requirement requirement = Requirement::application);
 
   // Records that a node's clients could not be listed before they were disconnected.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
@@ -76,7 +76,7 @@ class ExpectedClients {
 
   // Stops waiting for the applications that have not reconnected yet. An application with a
   // connection in `excused` is not reported as missing, unless all of its instances were required
-  // to reconnect (Demand::every_instance).
+  // to reconnect (Requirement::every_instance).
   void give_up(const Clients& excused = {});
 
   // Returns whether the client's application was disconnected and all its instances have
@@ -102,9 +102,9 @@ class ExpectedClients {
 
   struct Count {
     int expected = 0;
-    int back = 0;
-    int instances = 0;       // total at the start of the run
-    int instances_back = 0;  // capped at each application's initial count
+    int reconnected = 0;
+    int instances = 0;              // total at the start of the run
+    int instances_reconnected = 0;  // capped at each application's initial count
   };
 
   Count count() const;  // counts applications, excluding leaf nodes
@@ -123,7 +123,7 @@ class ExpectedClients {
  private:
   using Key = std::pair<std::string, std::string>;  // name with account, and language
 
-  enum class State { untouched, awaited, overdue, back };
+  enum class State { untouched, awaited, overdue, reconnected };
 
   // An application's number of connections, and how many of them have subscriptions. The second
   // count matters because a server lists a connection before it has authenticated, whereas a
@@ -145,7 +145,7 @@ class ExpectedClients {
 
   // Counts what has happened to an application's connections since natsctl started draining a
   // server, as of the last update().
-  struct Aftermath {
+  struct DrainOutcome {
     int stayed = 0;       // connections that predate the disconnect
     int finished = 0;     // connections since closed by the client
     int replaced = 0;     // additional connections of similar applications
@@ -170,7 +170,7 @@ class ExpectedClients {
     bool is_auth_callout = false;
     bool has_short_lived = false;  // routinely closes connections younger than kShortLife
     Disconnect disconnect = {};
-    Aftermath aftermath = {};
+    DrainOutcome outcome = {};
     int lost = 0;  // disconnected instances that never reconnected
 
     void note_topics(const nats::ConnInfo& client);
@@ -187,7 +187,7 @@ class ExpectedClients {
   // Why a connection was closed: in response to a lame duck notification, on the client's own
   // initiative, or for another reason. In the last case, the instance is still expected to
   // reconnect.
-  enum class End { other, notification, own_accord };
+  enum class End { other, notification, voluntary };
 
   Key key_of(const nats::ConnInfo& client) const;
   bool may_belong_to(const Key& key, nats::ConnInfo rejected) const;

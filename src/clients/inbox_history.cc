@@ -45,7 +45,7 @@ bool looks_random(const std::string& token) {
 
 // Returns whether the subscription looks like an inbox. Other subscriptions could match the
 // delivery count too, if the stalled client publishes one message for each that it receives.
-bool may_be_inbox(const ClientSnapshot& census,
+bool may_be_inbox(const ClientSnapshot& snapshot,
                   const nats::ConnInfo& client,
                   const nats::SubInfo& subscription) {
   const auto& subject = subscription.subject;
@@ -53,18 +53,18 @@ bool may_be_inbox(const ClientSnapshot& census,
     return false;
   if (subject.starts_with("_INBOX")) return true;
   // A client that reports no library could use any inbox format.
-  return !census.misses_clients &&
+  return !snapshot.misses_clients &&
          (client.lang.empty() || std::ranges::any_of(base::split(subject, '.'), looks_random));
 }
 
 // Returns the subscribers by account and subject.
-auto find_inbox_subscribers(const ClientSnapshot& census) {
+auto find_inbox_subscribers(const ClientSnapshot& snapshot) {
   std::map<std::pair<std::string, std::string>, std::vector<Subscriber>> found;
-  for (const auto& [node, clients] : census.clients) {
+  for (const auto& [node, clients] : snapshot.clients) {
     for (const auto& client : clients) {
       if (cluster::is_natsctl_client(client) || cluster::is_leaf_node(client)) continue;
       for (const auto& subscription : client.subscriptions_list_detail) {
-        if (!may_be_inbox(census, client, subscription)) continue;
+        if (!may_be_inbox(snapshot, client, subscription)) continue;
         found[{client.account.empty() ? "$G" : client.account,
                strip_inbox_serial(client, subscription.subject)}]
             .push_back({&node, &client, &subscription});
@@ -76,20 +76,20 @@ auto find_inbox_subscribers(const ClientSnapshot& census) {
 
 }  // namespace
 
-const InboxHistory::Count* InboxHistory::Inbox::at(std::size_t census) const {
-  const auto later = std::ranges::upper_bound(counts, census, {}, &Count::census);
+const InboxHistory::Count* InboxHistory::Inbox::at(std::size_t snapshot) const {
+  const auto later = std::ranges::upper_bound(counts, snapshot, {}, &Count::snapshot);
   return later == counts.begin() || std::prev(later)->connection.first.empty() ? nullptr
                                                                                : &*std::prev(later);
 }
 
-void InboxHistory::add(const ClientSnapshot& census) {
+void InboxHistory::add(const ClientSnapshot& snapshot) {
   const auto number = end();
-  times_.emplace_back(census.requested, census.taken);
-  for (; census.taken - times_.front().second > kTimeOfHistory; ++first_)
+  times_.emplace_back(snapshot.requested, snapshot.taken);
+  for (; snapshot.taken - times_.front().second > kTimeOfHistory; ++first_)
     times_.pop_front();
 
   std::set<const Inbox*> present;
-  for (const auto& [place, subscribers] : find_inbox_subscribers(census)) {
+  for (const auto& [place, subscribers] : find_inbox_subscribers(snapshot)) {
     if (subscribers.size() > 1) continue;
     const auto& one = subscribers.front();
     auto& inbox = inboxes_[place.first][place.second];
@@ -109,11 +109,11 @@ void InboxHistory::add(const ClientSnapshot& census) {
     for (auto& [subject, inbox] : inboxes) {
       if (!present.contains(&inbox) && inbox.at(number))
         inbox.counts.push_back({number, {}, {}, 0});
-      while (inbox.counts.size() > 1 && inbox.counts[1].census <= first_)
+      while (inbox.counts.size() > 1 && inbox.counts[1].snapshot <= first_)
         inbox.counts.pop_front();
     }
     std::erase_if(inboxes, [&](const auto& one) {
-      return !one.second.at(number) && one.second.counts.back().census <= first_;
+      return !one.second.at(number) && one.second.counts.back().snapshot <= first_;
     });
   }
 }
@@ -130,13 +130,13 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   if (inboxes == inboxes_.end() || first == times_.end() || first + 1 == times_.end())
     return silent;
 
-  const auto census = first_ + static_cast<std::size_t>(first - times_.begin());
+  const auto snapshot = first_ + static_cast<std::size_t>(first - times_.begin());
   for (const auto& [subject, inbox] : inboxes->second) {
     const auto fits_inbox = [this, &inbox = inbox](const auto& other) {
       return fits({&inbox}, other);
     };
-    if (inbox.counts.size() > 1 && inbox.counts.back().census <= census && inbox.at(census) &&
-        std::ranges::none_of(lost.bystanders, fits_inbox))
+    if (inbox.counts.size() > 1 && inbox.counts.back().snapshot <= snapshot && inbox.at(snapshot) &&
+        std::ranges::none_of(lost.idle_consumers, fits_inbox))
       silent.push_back(&inbox);
   }
   return silent;
@@ -155,14 +155,14 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
   Point anchor;
   std::int64_t compared = 0;
   std::int64_t in_period = 0;
-  for (auto census = end(); census-- > first_;) {
-    const auto least = deliveries.at_least(times_[census - first_].first);
-    const auto most = deliveries.at_most(times_[census - first_].second);
+  for (auto snapshot = end(); snapshot-- > first_;) {
+    const auto least = deliveries.at_least(times_[snapshot - first_].first);
+    const auto most = deliveries.at_most(times_[snapshot - first_].second);
     if (!least || !most) continue;
     Point point{.least = static_cast<std::int64_t>(*least),
                 .most = static_cast<std::int64_t>(*most)};
     for (const auto* inbox : inboxes) {
-      const auto* count = inbox->at(census);
+      const auto* count = inbox->at(snapshot);
       if (!count) break;
       point.subscriptions.emplace_back(count->connection, count->sid);
       point.messages += count->messages;
@@ -177,7 +177,7 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
 
     in_period = anchor.messages - point.messages;
     const auto unobserved =
-        static_cast<std::int64_t>(deliveries.unobserved_since(times_[census - first_].first));
+        static_cast<std::int64_t>(deliveries.unobserved_since(times_[snapshot - first_].first));
     if (!is_roughly_between(
             in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
       return false;
@@ -189,7 +189,7 @@ InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
                                                  const std::vector<Inboxes>& taken) const {
   auto inboxes = silent_inboxes(lost);
   std::erase_if(inboxes, [&](const Inbox* inbox) {
-    const auto last = inbox->counts.back().census;
+    const auto last = inbox->counts.back().snapshot;
     return last < first_ || times_[last - first_].second < lost.since - kTimeOfSharing ||
            std::ranges::any_of(taken,
                                [&](const Inboxes& some) { return base::contains(some, inbox); });

@@ -48,7 +48,7 @@ struct StalledClient {
 // Tracks the message counters of inboxes over time. Not thread-safe.
 class InboxHistory {
  public:
-  void add(const ClientSnapshot& census);
+  void add(const ClientSnapshot& snapshot);
 
   // Identifies the stalled clients of the consumers in `lost`, whose pull requests were lost. A
   // client is returned only if it unambiguously matches one of these consumers and has not pulled
@@ -60,7 +60,7 @@ class InboxHistory {
   using Connection = std::pair<std::string, std::uint64_t>;  // node and cid; empty if disconnected
 
   struct Count {
-    std::size_t census = 0;  // index of the first snapshot with this count
+    std::size_t snapshot = 0;  // index of the first snapshot with this count
     Connection connection;
     std::string sid;  // subscription ID
     std::int64_t messages = 0;
@@ -72,7 +72,7 @@ class InboxHistory {
     bool pulls_after_reconnect = false;
     std::deque<Count> counts;
 
-    const Count* at(std::size_t census) const;  // nullptr without a connection
+    const Count* at(std::size_t snapshot) const;  // nullptr without a connection
   };
 
   using Inboxes = std::vector<const Inbox*>;

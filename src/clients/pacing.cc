@@ -129,7 +129,7 @@ Arrivals find_arrivals(const std::string& node,
       awaited.erase(match);
       ++(connection.node == node ? arrivals.returned : arrivals.moved);
     } else if (!is_subscriber && connection.client.in_msgs == 0) {
-      arrivals.logging_in.insert(connection.id());
+      arrivals.authenticating.insert(connection.id());
     }
   }
 

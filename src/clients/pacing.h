@@ -44,7 +44,7 @@ struct Arrivals {
   int moved = 0;     // reconnected to another server
   int returned = 0;  // reconnected to the same server
   std::vector<nats::ConnInfo> missing = {};
-  std::set<std::pair<std::string, std::uint64_t>> logging_in = {};  // by Connection::id()
+  std::set<std::pair<std::string, std::uint64_t>> authenticating = {};  // by Connection::id()
 };
 
 // Determines which servers the clients in `batch` reconnected to after leaving `node`, by comparing

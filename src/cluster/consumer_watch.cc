@@ -56,20 +56,6 @@ bool has_request(const nats::ConsumerDetail& consumer) {
   return consumer.num_waiting > 0 || consumer.push_bound;
 }
 
-// What one sample shows of a consumer's deliveries.
-enum class DeliveryState {
-  flowing,     // messages were delivered since the previous sample
-  idle,        // nothing is pending, or the consumer is paused
-  processing,  // messages are pending, and the client has not acked earlier ones
-  starved,     // messages are pending, although the client has acked all earlier ones
-};
-
-DeliveryState delivery_state(const nats::ConsumerDetail& consumer, bool has_delivered) {
-  if (has_delivered) return DeliveryState::flowing;
-  if (consumer.num_pending == 0 || consumer.paused) return DeliveryState::idle;
-  return consumer.num_ack_pending > 0 ? DeliveryState::processing : DeliveryState::starved;
-}
-
 }  // namespace
 
 bool is_recreated_at_once(const RaftGroupView& group) {
@@ -162,14 +148,13 @@ void ConsumerWatch::note_change(TrackedConsumer& tracked,
   if (tracked.has_request || was_flowing || tracked.changed) tracked.changed = time;
   tracked.has_request = false;
   tracked.no_request_since.reset();
-  tracked.is_pause_after_change = tracked.is_pause_after_change || tracked.changed;
 }
 
-// Pending messages are not visible without a leader. Assume that there are some if the consumer was
-// just delivering.
+// Pending messages are not visible without a leader, so a consumer that was just delivering stays
+// tracked.
 void ConsumerWatch::note_absence(TrackedConsumer& tracked, base::Time time) {
   if (!tracked.term.empty() && tracked.is_active(time) && time - tracked.advanced < kTimeToSettle)
-    tracked.waiting_since = tracked.waiting_since.value_or(tracked.seen);
+    tracked.was_interrupted = true;
   note_change(tracked, {}, time);
 }
 
@@ -191,12 +176,6 @@ std::uint64_t ConsumerWatch::count_deliveries(TrackedConsumer& tracked,
   return count;
 }
 
-void ConsumerWatch::note_pause(const TrackedConsumer& tracked) {
-  if (tracked.waiting_since && tracked.is_pause_after_change &&
-      tracked.seen - *tracked.waiting_since > longest_.duration)
-    longest_ = {tracked.path, tracked.seen - *tracked.waiting_since};
-}
-
 void ConsumerWatch::update(TrackedConsumer& tracked,
                            const RaftGroupView& group,
                            const GroupReplica& leader) {
@@ -207,7 +186,6 @@ void ConsumerWatch::update(TrackedConsumer& tracked,
       "{} {} {}", leader.sample->jsz.server_id, leader.expected_replicas(), consumer.name);
   // A new leader's first report may include deliveries made by the previous leader.
   const bool reports_own_work = term == tracked.term || consumer.name != tracked.name;
-  const bool was_absent = tracked.term.empty();
   note_change(tracked, term, time);
 
   tracked.path = group.path();
@@ -216,25 +194,14 @@ void ConsumerWatch::update(TrackedConsumer& tracked,
   const bool has_advanced = count_deliveries(tracked, group, leader) > 0;
   if (has_advanced) tracked.advanced = time;
   tracked.unacknowledged = consumer.num_ack_pending;
-  const auto previous = std::exchange(tracked.seen, time);
+  tracked.seen = time;
 
   // A delivery or a request shows that the client has found the new leader.
-  using enum DeliveryState;
-  const auto state =
-      delivery_state(consumer, has_advanced && (reports_own_work || tracked.has_request));
-  if ((state == flowing || tracked.has_request) && !may_stop_pulling(group))
-    tracked.changed.reset();
-  tracked.track_missing_request((state == processing || state == starved) && !tracked.has_request);
-
-  // A pause lasts while the consumer is starved or has no leader.
-  if (state == starved) {
-    tracked.waiting_since = tracked.waiting_since.value_or(previous);
-    if (tracked.has_request || tracked.pull_state() == PullState::lost) note_pause(tracked);
-    return;
-  }
-  if (was_absent && state == flowing) note_pause(tracked);
-  tracked.waiting_since.reset();
-  tracked.is_pause_after_change = tracked.changed.has_value();
+  const bool is_flowing = has_advanced && (reports_own_work || tracked.has_request);
+  if ((is_flowing || tracked.has_request) && !may_stop_pulling(group)) tracked.changed.reset();
+  const bool has_backlog = !is_flowing && consumer.num_pending > 0 && !consumer.paused;
+  tracked.track_missing_request(has_backlog && !tracked.has_request);
+  tracked.was_interrupted = has_backlog && consumer.num_ack_pending == 0;
 }
 
 void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
@@ -263,7 +230,7 @@ void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
   }
   std::erase_if(consumers_, [&](const auto& one) {
     return one.second.term.empty() &&
-           (!one.second.waiting_since || time - one.second.seen > kMaxAbsence);
+           (!one.second.was_interrupted || time - one.second.seen > kMaxAbsence);
   });
 }
 
@@ -293,7 +260,7 @@ std::vector<LostPull> ConsumerWatch::lost_pulls() const {
       if (other.account == tracked.account && other.pull_state() != PullState::lost &&
           other.is_active(tracked.seen) &&
           other.advanced <= *tracked.no_request_since + kPullRetryTime / 2)
-        lost.back().bystanders.push_back(other.deliveries);
+        lost.back().idle_consumers.push_back(other.deliveries);
     }
   }
   return lost;
@@ -308,11 +275,6 @@ std::vector<std::string> ConsumerWatch::stalled_consumers() const {
       stalled.push_back(tracked.path);
   }
   return stalled;
-}
-
-ConsumerPause ConsumerWatch::longest_pause() const {
-  const std::lock_guard lock(mutex_);
-  return longest_;
 }
 
 }  // namespace cluster

@@ -11,9 +11,8 @@
 #include <string>
 #include <vector>
 
-// Detects within a second that a consumer has lost its client's pull request, and measures delivery
-// pauses for all consumers. FlowWatch reports other stalls, which take longer to distinguish from a
-// normal pause.
+// Detects within a second that a consumer has lost its client's pull request. FlowWatch measures delays
+// and reports other stalls, which take longer to distinguish from a normal pause.
 //
 // Only the consumer leader holds pull requests. A new leader notifies the clients, but only if it
 // knows about their requests, which a new replica or restarted server does not. nats.js ignores the
@@ -67,12 +66,7 @@ struct LostPull {
   Deliveries deliveries;
   // Delivery counts of other consumers in the account that have also been idle since the pull
   // request was lost, e.g. because the stalled client publishes to their stream.
-  std::vector<Deliveries> bystanders = {};
-};
-
-struct ConsumerPause {
-  std::string consumer = {};  // RaftGroupView::path(); empty if there was no pause
-  base::nanoseconds duration{};
+  std::vector<Deliveries> idle_consumers = {};
 };
 
 // Returns whether this is a nats.go ordered consumer, which the client recreates as soon as it is
@@ -83,8 +77,7 @@ bool is_recreated_at_once(const RaftGroupView& group);
 // consumer's name. The key therefore stays the same when the client recreates the consumer.
 std::string stable_consumer_key(const RaftGroupView& group);
 
-// Tracks consumers across snapshots to detect lost pull requests and measure delivery pauses.
-// Thread-safe.
+// Tracks consumers across snapshots to detect lost pull requests. Thread-safe.
 class ConsumerWatch {
  public:
   // Time within which a client resends its pull request after being notified of a leader change.
@@ -105,10 +98,6 @@ class ConsumerWatch {
   // Returns the consumers that have lost a pull request and are definitely stalled: they have no
   // unacked messages, so their clients cannot simply be busy.
   std::vector<std::string> stalled_consumers() const;
-
-  // Returns the longest delivery pause after a leader change, restart or replica count change,
-  // including ongoing pauses.
-  ConsumerPause longest_pause() const;
 
  private:
   // Whether the client's pull request has survived the last change of leader or replica count.
@@ -135,8 +124,7 @@ class ConsumerWatch {
     base::nanoseconds longest_own_pause{};
     std::optional<base::Time> changed;           // last change with no pull request since
     std::optional<base::Time> no_request_since;  // since when messages are pending but not pulled
-    std::optional<base::Time> waiting_since;     // when messages started waiting
-    bool is_pause_after_change = false;  // otherwise it does not count toward longest_pause()
+    bool was_interrupted = false;  // it has a backlog, or lost its leader while delivering
 
     bool is_active(base::Time time) const;
     bool is_busy() const;
@@ -150,12 +138,10 @@ class ConsumerWatch {
   static std::uint64_t count_deliveries(TrackedConsumer& tracked,
                                         const RaftGroupView& group,
                                         const GroupReplica& leader);
-  void note_pause(const TrackedConsumer& tracked);
 
   mutable std::mutex mutex_;
   std::shared_ptr<const RaftGroups> groups_;
   std::map<std::string, TrackedConsumer> consumers_;  // by stable_consumer_key()
-  ConsumerPause longest_;
 };
 
 }  // namespace cluster

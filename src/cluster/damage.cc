@@ -34,7 +34,7 @@ const findings::Kind kDropsMessages(
 
 }  // namespace
 
-Comparison compare_streams(const Snapshot& now, const RunKnowledge& run) {
+Comparison compare_streams(const Snapshot& now, const ComparisonContext& run) {
   Comparison comparison;
   const auto groups = raft_groups(now);
   for (const auto& [key, group] : groups) {

@@ -18,7 +18,7 @@ struct Comparison {
 };
 
 // Compares the replicas of every stream in the cluster snapshot `now`. No I/O.
-Comparison compare_streams(const Snapshot& now, const RunKnowledge& run = {});
+Comparison compare_streams(const Snapshot& now, const ComparisonContext& run = {});
 
 // Suggests the node from which to repair the stream: one whose replica is not missing any messages,
 // preferably the leader. If every replica is missing messages, it still returns a node, again

@@ -62,7 +62,8 @@ bool has_client_exited(const Snapshot& now, base::WallTime time) {
     return std::chrono::abs(exit - time) < std::chrono::milliseconds(1500);
   };
   return std::ranges::any_of(now.nodes, [&](const auto& node) {
-    return node.second.logins && std::ranges::any_of(node.second.logins->exits, is_near);
+    return node.second.auth_results &&
+           std::ranges::any_of(node.second.auth_results->exits, is_near);
   });
 }
 
@@ -121,9 +122,9 @@ void FlowWatch::update_delays(const Snapshot& now) {
   for (auto& [key, flow] : flows_) {
     const auto delay = flow.delay();
     if (delay == base::nanoseconds()) continue;
-    flow.has_exited |= flow.is_unasked && has_client_exited(now, flow.last_delivery);
+    flow.has_exited |= flow.has_no_requests && has_client_exited(now, flow.last_delivery);
     if (flow.has_exited) continue;
-    if (!flow.is_unasked || delay > std::min(2 * flow.longest_break, kMinStall))
+    if (!flow.has_no_requests || delay > std::min(2 * flow.longest_break, kMinStall))
       delays_.stalled.push_back(path_of(key));
     if (delay <= delays_.longest || flow.step.value_or("").empty()) continue;
     delays_.longest = delay;
@@ -189,11 +190,11 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   if (previous.empty() || (has_advanced && previous == leader->node))
     flow.flowing_leader = leader->node;
 
-  if (has_advanced && flow.is_unasked)
+  if (has_advanced && flow.has_no_requests)
     flow.longest_break = std::max(flow.longest_break, flow.delay());
   const auto* consumer = leader->consumer;
-  flow.is_unasked = consumer && consumer->num_waiting == 0 && !consumer->push_bound &&
-                    consumer->num_ack_pending == 0;
+  flow.has_no_requests = consumer && consumer->num_waiting == 0 && !consumer->push_bound &&
+                         consumer->num_ack_pending == 0;
   const bool has_backlog = !has_advanced && leader->consumer && leader->consumer->num_pending > 0 &&
                            !leader->consumer->paused;
   flow.backlog_since =

@@ -103,9 +103,9 @@ class FlowWatch {
     std::optional<base::Time> backlog_since = {};  // pending messages, but no deliveries
     std::optional<base::Time> leaderless_since = {};
     base::WallTime last_delivery{};
-    bool is_unasked = false;   // no pending pull requests and no unacked messages
-    bool has_exited = false;   // a client disconnected as deliveries ended, e.g. a cron job
-    bool is_reported = false;  // by any server, in the latest snapshot
+    bool has_no_requests = false;  // no pending pull requests and no unacked messages
+    bool has_exited = false;       // a client disconnected as deliveries ended, e.g. a cron job
+    bool is_reported = false;      // by any server, in the latest snapshot
     base::nanoseconds longest_break{};  // longest gap after which the client resumed pulling
 
     // Returns whether enough time has passed after `since` for the counter to advance `count` times

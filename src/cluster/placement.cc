@@ -150,9 +150,9 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
     if (keeps_its_replica(replica.node, request)) holders.push_back(&now_.nodes.at(replica.node));
   }
   const auto added = request.count - group.expected_replicas() + (request.leaving.empty() ? 0 : 1);
-  const auto takers = find_eligible_servers(group, request);
+  const auto targets = find_eligible_servers(group, request);
   if (is_stream &&
-      std::ssize(takers) < std::max(added, request.count - static_cast<int>(holders.size()))) {
+      std::ssize(targets) < std::max(added, request.count - static_cast<int>(holders.size()))) {
     return request.successor.empty() || group.replica_on(request.successor)
                ? fmt::format(
                      "fewer than {} JetStream servers in the cluster match the placement rules",
@@ -162,7 +162,7 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
 
   // Only replicated groups count as Raft groups, so scaling up an R1 group also adds one on its
   // current server.
-  auto growing = request.count > 1 && added > 0 ? takers : Servers();
+  auto growing = request.count > 1 && added > 0 ? targets : Servers();
   if (request.count > 1 && group.expected_replicas() == 1)
     growing.insert(growing.end(), holders.begin(), holders.end());
   const auto& consumers = stream_detail_of(group).consumer_detail;
@@ -170,12 +170,12 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   const std::int64_t groups = 1 + (is_stream ? std::ranges::count_if(consumers, follows) : 0);
 
   auto obstacle = check_raft_groups(growing, groups);
-  holders.insert(holders.end(), takers.begin(), takers.end());
+  holders.insert(holders.end(), targets.begin(), targets.end());
   if (is_stream && obstacle.empty()) obstacle = check_zones(group, request, holders);
   if (is_stream && added > 0) {
-    if (obstacle.empty()) obstacle = check_space(group, takers);
+    if (obstacle.empty()) obstacle = check_space(group, targets);
     if (obstacle.empty()) obstacle = check_account(group, request, added);
-    if (obstacle.empty()) obstacle = reserve_max_bytes(group, takers, added);
+    if (obstacle.empty()) obstacle = reserve_max_bytes(group, targets, added);
   }
   if (!obstacle.empty()) return obstacle;
 
@@ -184,7 +184,7 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   if (!is_stream || added <= 0) return {};
   auto& room = room_for(group);
   const auto& detail = stream_detail_of(group);
-  for (const auto* server : takers)
+  for (const auto* server : targets)
     room.added_by_server[server->node] += detail.state.bytes;
   if (!request.leaving.empty()) return {};  // a move frees the old replica's storage
   room.added_by_account[group.account] += detail.state.bytes * static_cast<std::uint64_t>(added);
@@ -197,16 +197,16 @@ Placement::Servers Placement::find_eligible_servers(const RaftGroupView& group,
                                                     const ReplicaRequest& request) const {
   const auto& cluster = plan_.cluster_of(group.replicas.front().node);
   const bool is_for_successor = !request.successor.empty() && !group.replica_on(request.successor);
-  Servers takers;
+  Servers targets;
   for (const auto& [node, sample] : now_.nodes) {
     const bool is_free =
         !group.replica_on(node) || (node != request.leaving && !keeps_its_replica(node, request));
     if (sample.jetstream && is_clustered(sample) && is_free && plan_.cluster_of(node) == cluster &&
         (!is_for_successor || node == request.successor) &&
         has_placement_tags(sample, stream_detail_of(group).config))
-      takers.push_back(&sample);
+      targets.push_back(&sample);
   }
-  return takers;
+  return targets;
 }
 
 std::string Placement::check_zones(const RaftGroupView& group,
@@ -243,9 +243,9 @@ std::string Placement::check_raft_groups(const Servers& servers, std::int64_t ad
   return {};
 }
 
-std::string Placement::check_space(const RaftGroupView& stream, const Servers& takers) {
+std::string Placement::check_space(const RaftGroupView& stream, const Servers& targets) {
   const bool in_memory = stream.is_in_memory();
-  for (const auto* server : takers) {
+  for (const auto* server : targets) {
     const auto& jsz = server->jetstream->jsz;
     const auto needed = (in_memory ? jsz.memory : jsz.storage) +
                         room_for(stream).added_by_server[server->node] +
@@ -285,27 +285,27 @@ std::string Placement::check_account(const RaftGroupView& stream,
 }
 
 // A server accepts a replica only if it has enough unreserved storage for the stream's max_bytes.
-std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers takers, int added) {
+std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers targets, int added) {
   const auto& config = stream_detail_of(stream).config;
   const auto bytes = reserved_bytes(config);
   if (bytes == 0) return {};
 
   const bool in_memory = stream.is_in_memory();
   auto& reserved = room_for(stream).reserved_by_server;
-  std::erase_if(takers, [&](const Sample* server) {
+  std::erase_if(targets, [&](const Sample* server) {
     const auto& jsz = server->jetstream->jsz;
     if (!reserved.contains(server->node))
       reserved[server->node] = total_reserved_bytes(jsz, config.storage);
     const auto taken = std::max(reserved[server->node], in_memory ? jsz.memory : jsz.storage);
     return taken + bytes > (in_memory ? jsz.config.max_memory : jsz.config.max_storage);
   });
-  if (std::ssize(takers) < added)
+  if (std::ssize(targets) < added)
     return fmt::format("too few servers can reserve the configured max_bytes of {}",
                        base::format_bytes(bytes));
 
-  std::ranges::sort(takers, {}, [&](const Sample* server) { return reserved[server->node]; });
-  takers.resize(static_cast<std::size_t>(added));
-  for (const auto* server : takers)
+  std::ranges::sort(targets, {}, [&](const Sample* server) { return reserved[server->node]; });
+  targets.resize(static_cast<std::size_t>(added));
+  for (const auto* server : targets)
     reserved[server->node] += bytes;
   return {};
 }

@@ -59,9 +59,9 @@ class Placement {
                           const ReplicaRequest& request,
                           Servers servers) const;
   std::string check_account(const RaftGroupView& stream, const ReplicaRequest& request, int added);
-  std::string check_space(const RaftGroupView& stream, const Servers& takers);
+  std::string check_space(const RaftGroupView& stream, const Servers& targets);
   std::string check_raft_groups(const Servers& servers, std::int64_t added);
-  std::string reserve_max_bytes(const RaftGroupView& stream, Servers takers, int added);
+  std::string reserve_max_bytes(const RaftGroupView& stream, Servers targets, int added);
 
   Room& room_for(const RaftGroupView& stream) { return stream.is_in_memory() ? memory_ : disk_; }
 

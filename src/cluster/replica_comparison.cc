@@ -89,7 +89,7 @@ std::uint64_t count_awaited(const nats::StreamDetail& stream) {
 // Explains why a replica of a work queue or interest stream may keep messages that others removed.
 class KeptMessages {
  public:
-  KeptMessages(const RaftGroups& groups, const RaftGroupView& stream, const RunKnowledge& run)
+  KeptMessages(const RaftGroups& groups, const RaftGroupView& stream, const ComparisonContext& run)
       : groups_(groups), stream_(stream), run_(run), config_(stream.replicas[0].stream->config) {}
 
   // Returns an upper bound on the messages that have reached max_deliver: those that consumers
@@ -120,7 +120,7 @@ class KeptMessages {
   // (observed on 2.15.1).
   bool may_be_any_number() const {
     return config_.retention != "limits" &&
-           ((run_.accepted && run_.accepted->covers(kAcknowledgedMessages.id, stream_.path())) ||
+           ((run_.accepted && run_.accepted->covers(kAckedMessagesRetained.id, stream_.path())) ||
             is_origin() ||
             (config_.retention == "interest" && (has_changing_consumers() || clears_late())));
   }
@@ -194,7 +194,7 @@ class KeptMessages {
 
   const RaftGroups& groups_;
   const RaftGroupView& stream_;
-  const RunKnowledge& run_;
+  const ComparisonContext& run_;
   const nats::StreamSettings& config_;
 };
 
@@ -258,7 +258,9 @@ bool is_complete_from(const GroupReplica& replica, std::uint64_t first) {
 // that `other` has.
 class ReplicaComparer {
  public:
-  ReplicaComparer(const RaftGroups& groups, const RaftGroupView& stream, const RunKnowledge& run)
+  ReplicaComparer(const RaftGroups& groups,
+                  const RaftGroupView& stream,
+                  const ComparisonContext& run)
       : groups_(groups),
         stream_(stream),
         kept_(groups, stream, run),
@@ -346,8 +348,8 @@ class ReplicaComparer {
         counters(other.now).messages == 0)
       return false;
     return std::ranges::all_of(leader->replicas(), [&](const nats::RaftPeer& peer) {
-      const bool is_meant = peer.name == one.now.node || peer.name == other.now.node;
-      return !is_meant || (peer.current && peer.lag < behind);
+      const bool is_selected = peer.name == one.now.node || peer.name == other.now.node;
+      return !is_selected || (peer.current && peer.lag < behind);
     });
   }
 
@@ -440,7 +442,7 @@ Verdict ReplicaComparison::verdict() const {
 ReplicaComparison compare_replicas(const Snapshot& now,
                                    const RaftGroups& groups,
                                    const RaftGroupView& stream,
-                                   const RunKnowledge& run) {
+                                   const ComparisonContext& run) {
   if (!stream.consumer.empty() ||
       (stream.replicas.size() < 2 && stream.storage() != Storage::replicated))
     return {};
@@ -456,7 +458,7 @@ ReplicaComparison compare_replicas(const Snapshot& now,
 
 bool may_keep_removed_messages(const RaftGroups& groups,
                                const RaftGroupView& stream,
-                               const RunKnowledge& run) {
+                               const ComparisonContext& run) {
   const KeptMessages kept(groups, stream, run);
   return kept.max_dead() > 0 || kept.may_be_any_number();
 }

@@ -32,7 +32,7 @@
 // tests/unit/cluster/replica_comparison_accuracy_test.cc validates the verdicts against real
 // servers, and docs/reference/operations.md lists the inconclusive cases.
 //
-// Equal counters do not prove equal content. actions/common/replica_readings.h reads the sequences.
+// Equal counters do not prove equal content. actions/jetstream/replica_readings.h reads the sequences.
 // Source: nats-server issue 7549; observed on 2.10.27, 2.12.15 and 2.15.1.
 namespace cluster {
 
@@ -71,7 +71,7 @@ struct ReplicaComparison {
 // The risks that the operator has accepted for this run, and the cluster state recorded before
 // servers were changed. Used to recognize expected differences between the replicas of work queues
 // and interest streams.
-struct RunKnowledge {
+struct ComparisonContext {
   const findings::Acceptances* accepted = nullptr;
   const Baseline* before = nullptr;
 };
@@ -82,13 +82,13 @@ struct RunKnowledge {
 ReplicaComparison compare_replicas(const Snapshot& now,
                                    const RaftGroups& groups,
                                    const RaftGroupView& stream,
-                                   const RunKnowledge& run = {});
+                                   const ComparisonContext& run = {});
 
 // Returns whether messages removed from one replica may remain on another permanently, or reappear
 // when that replica rejoins.
 bool may_keep_removed_messages(const RaftGroups& groups,
                                const RaftGroupView& stream,
-                               const RunKnowledge& run);
+                               const ComparisonContext& run);
 
 // Returns whether a message with this timestamp may have expired under max_age. `clock` is the
 // server's own time, which determines expiry.

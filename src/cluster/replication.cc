@@ -37,12 +37,12 @@ bool has_too_few_replicas(const RaftGroupView& group) {
 
 // A consumer cannot have more replicas than its stream, so a stream is scaled for its sake too.
 bool would_lose_data(const RaftGroupView& group, const RaftGroups& groups) {
-  if (restart_risk(group) == &kStreamLost) return true;
+  if (restart_risk(group) == &kMemoryOnlyData) return true;
   if (!group.consumer.empty()) return false;
   const auto prefix = group.key() + "/";
   for (auto at = groups.lower_bound(prefix); at != groups.end() && at->first.starts_with(prefix);
        ++at) {
-    if (!at->second.is_ephemeral() && restart_risk(at->second) == &kStreamLost) return true;
+    if (!at->second.is_ephemeral() && restart_risk(at->second) == &kMemoryOnlyData) return true;
   }
   return false;
 }
@@ -65,9 +65,9 @@ bool is_selected(const plan::Plan& plan,
 }
 
 // Returns a reason not to scale the stream up, or an empty string if there is none.
-std::string find_drawback(const plan::Plan& plan,
-                          const Snapshot& now,
-                          const GroupReplica& replica) {
+std::string find_reason_not_to_scale(const plan::Plan& plan,
+                                     const Snapshot& now,
+                                     const GroupReplica& replica) {
   const auto& stream = *replica.stream;
   const auto max_size = plan.policy.jetstream.keep_online_max_size;
   if (stream.state.bytes > max_size) {
@@ -135,7 +135,7 @@ void sort_by_priority(std::vector<const RaftGroupView*>& order,
     auto& priority = priorities[is_scaled_with_stream(group) ? group.stream_key() : key];
     by_group[&group] = &priority;
     if (const auto* risk = restart_risk(group); risk && !group.is_ephemeral()) {
-      if (risk == &kStreamLost) priority.loses_data = true;
+      if (risk == &kMemoryOnlyData) priority.loses_data = true;
       if (!plan.policy.accept.covers(risk->id, group.path())) priority.has_open_risk = true;
     }
     if (is_scaled_with_stream(group)) continue;
@@ -175,7 +175,8 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
             compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)
           obstacle = "its replicas differ";
         for (const auto& replica : group.replicas) {
-          if (obstacle.empty() && !replica.consumer) obstacle = find_drawback(plan, now, replica);
+          if (obstacle.empty() && !replica.consumer)
+            obstacle = find_reason_not_to_scale(plan, now, replica);
         }
         if (obstacle.empty()) obstacle = placement.find_defect(group, group.expected_replicas());
         if (obstacle.empty() && may_get_stale_reads(group) &&

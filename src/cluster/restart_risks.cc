@@ -53,8 +53,8 @@ const findings::Kind kStreamOffline(
          "replicas fails, natsctl reverts the change and pauses with this risk. No stored messages "
          "are lost, but publishers get errors and have to retry."});
 
-const findings::Kind kStreamLost(
-    {.id = "stream-lost",
+const findings::Kind kMemoryOnlyData(
+    {.id = "memory-only-data",
      .severity = findings::Severity::risk,
      .why = "A restart erases the stream's messages or the consumer's progress.",
      .explanation = "This stream or consumer has a single replica, which is stored in memory. A "
@@ -63,8 +63,8 @@ const findings::Kind kStreamLost(
                     "health gates still protect all data that is on disk or replicated.",
      .source = "seen with 2.9.10, 2.10.27 and 2.15.1"});
 
-const findings::Kind kStoreLost(
-    {.id = "store-lost",
+const findings::Kind kStoreNotPersistent(
+    {.id = "store-not-persistent",
      .severity = findings::Severity::risk,
      .why = "The server will restart without this stream, so its messages will be lost.",
      .explanation =
@@ -85,8 +85,8 @@ const findings::Kind kStreamUnhealthy(
                     "keep it online. The run still stops if the replicas differ or data is lost.",
      .turns_off_check = true});
 
-const findings::Kind kDeletedMessages(
-    {.id = "deleted-messages",
+const findings::Kind kMessagesMissing(
+    {.id = "messages-missing",
      .severity = findings::Severity::risk,
      .why = "natsctl cannot tell whether the messages were deleted by an application or lost.",
      .explanation = "policy.jetstream.verify_content found that messages disappeared from this "
@@ -108,8 +108,8 @@ const findings::Kind kStreamDamaged(
          "becoming the leader.",
      .turns_off_check = true});
 
-const findings::Kind kAcknowledgedMessages(
-    {.id = "acknowledged-messages",
+const findings::Kind kAckedMessagesRetained(
+    {.id = "acked-messages-retained",
      .severity = findings::Severity::risk,
      .why = "Upgraded replicas keep acknowledged messages while the leader is older than 2.11.",
      .explanation =
@@ -130,7 +130,7 @@ const findings::Kind* restart_risk(const RaftGroupView& group) {
       is_consumer && group.expected_replicas() == stream.num_replicas;
   if (group.storage() == Storage::one_memory) {
     const bool is_lost_with_stream = has_replicas_of_stream && stream.storage == "memory";
-    return is_lost_with_stream ? nullptr : &kStreamLost;
+    return is_lost_with_stream ? nullptr : &kMemoryOnlyData;
   }
   // An ephemeral consumer resumes where it left off once its server has restarted (observed on
   // 2.10.27).
@@ -169,14 +169,14 @@ bool has_old_majority(const plan::Plan& plan, const RaftGroupView& group, const 
 findings::Finding queue_with_old_leader(const RaftGroupView& stream,
                                         const std::string& obstacle,
                                         std::string remedy) {
-  return kAcknowledgedMessages.at(
+  return kAckedMessagesRetained.at(
       stream.path(), "The stream leader cannot be moved: " + obstacle + ".", std::move(remedy));
 }
 
 bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage) {
   const auto& accepted = plan.policy.accept;
-  return (storage == Storage::one_memory && accepted.covers(kStreamLost.id, path)) ||
-         (storage == Storage::one_disk && accepted.covers(kStoreLost.id, path));
+  return (storage == Storage::one_memory && accepted.covers(kMemoryOnlyData.id, path)) ||
+         (storage == Storage::one_disk && accepted.covers(kStoreNotPersistent.id, path));
 }
 
 bool is_known_unhealthy(const plan::Plan& plan, const RaftGroupView& group) {

@@ -18,14 +18,14 @@ extern const findings::Kind kJetStreamApiOffline;  // no subject
 // Each of the following findings concerns one stream or consumer, which is identified by its path
 // (e.g. "APP/ORDERS").
 extern const findings::Kind kStreamOffline;
-extern const findings::Kind kStreamLost;
-extern const findings::Kind kStoreLost;
+extern const findings::Kind kMemoryOnlyData;
+extern const findings::Kind kStoreNotPersistent;
 extern const findings::Kind kStreamUnhealthy;
-extern const findings::Kind kDeletedMessages;  // raised only during a run
+extern const findings::Kind kMessagesMissing;  // raised only during a run
 extern const findings::Kind kStreamDamaged;
-extern const findings::Kind kAcknowledgedMessages;
+extern const findings::Kind kAckedMessagesRetained;
 
-// Returns kStreamLost if restarting one of the group's servers would erase the group's data, or
+// Returns kMemoryOnlyData if restarting one of the group's servers would erase the group's data, or
 // kStreamOffline if it would make the group unavailable. Returns nullptr otherwise, or if the group
 // is a consumer that is affected only through its stream.
 const findings::Kind* restart_risk(const RaftGroupView& group);
@@ -49,7 +49,7 @@ bool has_only_old_voters(const plan::Plan& plan, const RaftGroupView& group, con
 bool has_old_majority(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
 
 // Builds the warning that upgraded replicas of a stream may retain acked messages
-// (kAcknowledgedMessages), because its leader cannot be moved to an upgraded server.
+// (kAckedMessagesRetained), because its leader cannot be moved to an upgraded server.
 findings::Finding queue_with_old_leader(const RaftGroupView& stream,
                                         const std::string& obstacle,
                                         std::string remedy = {});

@@ -63,7 +63,7 @@ struct Sample {
   std::optional<nats::Varz> varz;
   std::optional<Clients> clients;
   std::optional<nats::RoutePeers> routez;
-  std::optional<AuthResults> logins;
+  std::optional<AuthResults> auth_results;
   std::optional<nats::Healthz> healthz;
   std::optional<nats::Gatewayz> gatewayz;  // only for nodes with gateways
   std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections

@@ -11,7 +11,7 @@ namespace cluster {
 
 namespace {
 
-constexpr base::nanoseconds kMaxLoginDuration = std::chrono::seconds(5);
+constexpr base::nanoseconds kMaxAuthDuration = std::chrono::seconds(5);
 constexpr base::nanoseconds kMaxAgeOfPreviousPoll = std::chrono::seconds(5);
 
 }  // namespace
@@ -40,7 +40,7 @@ void SampleHistory::clear_jetstream() {
 
 bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
   if (std::exchange(auth_results_of_, varz.server_id) != varz.server_id) {
-    logins_.reset();
+    auth_results_.reset();
     total_connections_.reset();
   }
   if (std::exchange(total_connections_, varz.total_connections) != varz.total_connections ||
@@ -48,8 +48,8 @@ bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
     last_connection_ = now;
   if (std::exchange(connections_, varz.connections) != varz.connections) last_connection_ = now;
   // The connection counters do not include leaf nodes.
-  return !logins_ || varz.leaf["port"].integer() != 0 ||
-         now - last_connection_ <= kMaxLoginDuration;
+  return !auth_results_ || varz.leaf["port"].integer() != 0 ||
+         now - last_connection_ <= kMaxAuthDuration;
 }
 
 std::optional<Clients> SampleHistory::reusable_clients(const nats::Varz& varz,
@@ -99,7 +99,7 @@ void SampleHistory::complete(Sample& sample) {
   sample.jetstream_before = before_;
   sample.jetstream_earlier = earlier_;
   sample.jetstream_interval = interval_;
-  if (auth_results_of_ == id) sample.logins = logins_;
+  if (auth_results_of_ == id) sample.auth_results = auth_results_;
   if (id.empty()) return;
 
   if (!is_same_process(first_))

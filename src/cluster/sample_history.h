@@ -35,7 +35,9 @@ class SampleHistory {
   // because a server takes up to two seconds to reject a client that sends no credentials.
   bool needs_auth_results(const nats::Varz& varz, base::Time now);
 
-  void store_auth_results(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
+  void store_auth_results(std::optional<AuthResults> auth_results) {
+    auth_results_ = std::move(auth_results);
+  }
 
   // Returns the stored summary of the clients with their current number, or nullopt if it is time to
   // fetch another. Listing thousands of connections at every poll would be a load on the server,
@@ -88,7 +90,7 @@ class SampleHistory {
   } listed_;
 
   std::string auth_results_of_;  // server ID
-  std::optional<AuthResults> logins_;
+  std::optional<AuthResults> auth_results_;
   std::optional<std::int64_t> total_connections_;  // at the previous poll
   std::optional<std::int64_t> connections_;        // at the previous poll
   base::Time last_connection_;

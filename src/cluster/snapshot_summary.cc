@@ -131,7 +131,7 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
     auto& seen = view.nodes[node.name] = make_node_view(snapshot.find(node.name));
     seen.restart_time = restart_time(node);
     seen.downtime = downtime(node);
-    seen.has_template = platform::traits_of(node.executor).starts_from_template;
+    seen.has_template = platform::uses_pod_template(node);
   }
   for (const auto& node : plan.excluded_nodes)
     view.excluded_bytes += make_node_view(snapshot.find(node.name)).stored;
@@ -144,8 +144,8 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
 
 std::set<std::string> accepted_applications(const Sample& sample) {
   auto applications = sample.clients ? sample.clients->applications : std::set<std::string>();
-  if (sample.logins)
-    applications.insert(sample.logins->accepted.begin(), sample.logins->accepted.end());
+  if (sample.auth_results)
+    applications.insert(sample.auth_results->accepted.begin(), sample.auth_results->accepted.end());
   if (!sample.leafz) return applications;
   for (const auto& leaf : sample.leafz->leafs) {
     if (!leaf.name.empty()) applications.insert(application_name({.name = leaf.name}));
@@ -165,8 +165,8 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   baseline.up = sample->varz->now - sample->varz->start;
 
   baseline.accepted_applications = accepted_applications(*sample);
-  if (sample->logins) {
-    for (const auto& [instance, application] : sample->logins->rejected)
+  if (sample->auth_results) {
+    for (const auto& [instance, application] : sample->auth_results->rejected)
       baseline.rejected_instances.insert(instance);
   }
 

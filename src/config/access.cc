@@ -200,20 +200,21 @@ std::string account_of(const nats::ConnInfo& client) {
   return client.account.empty() ? nats::kGlobalAccount : client.account;
 }
 
-std::optional<std::string> next_account(const nats::ConnInfo& client, const AuthSettings& logins) {
-  if (!logins.needed) return nats::kGlobalAccount;
+std::optional<std::string> next_account(const nats::ConnInfo& client,
+                                        const AuthSettings& auth_settings) {
+  if (!auth_settings.needed) return nats::kGlobalAccount;
   if (client.authorized_user.empty() || is_generated_user(client.authorized_user))
-    return logins.anonymous;
-  const auto user = logins.accounts.find(client.authorized_user);
-  if (user != logins.accounts.end()) return user->second;
+    return auth_settings.anonymous;
+  const auto user = auth_settings.accounts.find(client.authorized_user);
+  if (user != auth_settings.accounts.end()) return user->second;
   return std::nullopt;
 }
 
 bool is_open(const ServerConfig& config) {
-  const auto logins = config.client_auth();
-  if (!logins || !logins->anonymous || config.has_no_auth_user()) return false;
-  return !logins->needed || (config.accounts() == std::vector{config.system_account()} &&
-                             !has_key(config.tree(), "authorization"));
+  const auto auth_settings = config.client_auth();
+  if (!auth_settings || !auth_settings->anonymous || config.has_no_auth_user()) return false;
+  return !auth_settings->needed || (config.accounts() == std::vector{config.system_account()} &&
+                                    !has_key(config.tree(), "authorization"));
 }
 
 }  // namespace config

@@ -30,7 +30,8 @@ std::string account_of(const nats::ConnInfo& client);
 
 // Returns the account that a connected client would be placed in under these settings, or nullopt
 // if the client would be rejected.
-std::optional<std::string> next_account(const nats::ConnInfo& client, const AuthSettings& logins);
+std::optional<std::string> next_account(const nats::ConnInfo& client,
+                                        const AuthSettings& auth_settings);
 
 // Returns whether clients can use the global account without credentials or restrictions. This is
 // also true if the config defines only the system account, although the server then reports

@@ -72,7 +72,7 @@ bool may_use_environment(const std::string& config) {
 base::Result<std::string> digest_of_file(const ServerOnHost& server) {
   const auto facts = TRY(facts_of(server));
   auto binary = facts.running ? facts.running->binary : plan::fs::path();
-  if (binary.empty()) binary = TRY(server.executor.program(facts.active_release));
+  if (binary.empty()) binary = TRY(server.executor.binary_path(facts.active_release));
   auto command = test_command(server.node, binary);
   command.as_server = !platform::traits_of(server.node.executor).uses_images;
   const auto result = TRY(server.executor.run(command));

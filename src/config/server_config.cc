@@ -98,12 +98,14 @@ std::vector<const nats::ConfigField*> account_fields(const ConfigValue& tree) {
   return accounts;
 }
 
-void add_credentials(AuthSettings& logins, const ConfigValue& user, const std::string& account) {
+void add_credentials(AuthSettings& credentials,
+                     const ConfigValue& user,
+                     const std::string& account) {
   const auto name = text_at(user, "user", text_at(user, "nkey"));
-  if (!name.empty()) logins.accounts[name] = account;
+  if (!name.empty()) credentials.accounts[name] = account;
   const auto secret = text_at(user, name.empty() ? "token" : "password");
-  logins.has_bcrypt_hash |= is_bcrypt_hash(secret);
-  if (!secret.empty() && !is_bcrypt_hash(secret)) logins.passwords[name] = secret;
+  credentials.has_bcrypt_hash |= is_bcrypt_hash(secret);
+  if (!secret.empty() && !is_bcrypt_hash(secret)) credentials.passwords[name] = secret;
 }
 
 }  // namespace
@@ -142,20 +144,21 @@ std::string ServerConfig::cluster_name() const {
 }
 
 std::vector<nats::Url> ServerConfig::route_credentials() const {
-  std::vector<nats::Url> logins;
+  std::vector<nats::Url> credentials;
   const auto add = [&](const std::string& user, const std::string& password) {
     const auto is_same = [&](const nats::Url& known) {
       return known.user == user && known.password == password;
     };
-    if (!password.empty() && !is_bcrypt_hash(password) && std::ranges::none_of(logins, is_same))
-      logins.push_back({.user = user, .password = password});
+    if (!password.empty() && !is_bcrypt_hash(password) &&
+        std::ranges::none_of(credentials, is_same))
+      credentials.push_back({.user = user, .password = password});
   };
   add(text_at(tree_, "cluster.authorization.user"),
       text_at(tree_, "cluster.authorization.password"));
   for (const auto& route : value_at(tree_, "cluster.routes").items()) {
     if (const auto url = nats::Url::parse(route.as_text())) add(url->user, url->password);
   }
-  return logins;
+  return credentials;
 }
 
 std::vector<std::string> ServerConfig::tags() const {

@@ -99,8 +99,8 @@ void add_access(Settings& settings, const ServerConfig& config) {
   const auto tls = config.tls(Listener::clients);
   settings["tls"] = on_or_off(tls && !value_at(config.tree(), "allow_non_tls").as_boolean());
   settings["tls.verify"] = on_or_off(tls && tls->verifies);
-  if (const auto logins = config.client_auth())
-    settings["authorization"] = on_or_off(logins->needed);
+  if (const auto auth_settings = config.client_auth())
+    settings["authorization"] = on_or_off(auth_settings->needed);
   if (config.is_operator_mode()) return;
   const bool has_none = value_at(config.tree(), "no_system_account").as_boolean() &&
                         !has_key(config.tree(), "system_account");

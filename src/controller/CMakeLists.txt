@@ -1,1 +1,1 @@
-module(controller DEPENDS base nats findings plan playbook net platform cluster actions run output web upgrade)
+module(controller DEPENDS base nats findings plan playbook net platform cluster actions run output web commands)

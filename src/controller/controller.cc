@@ -7,11 +7,11 @@
 #include "base/files.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
+#include "commands/run_controls.h"
 #include "controller/admission.h"
 #include "controller/leader_election.h"
 #include "controller/reconciler.h"
 #include "output/console.h"
-#include "upgrade/oversight.h"
 #include "web/http_server.h"
 
 #include <csignal>
@@ -226,16 +226,16 @@ std::vector<std::string> arguments_for_runs(const std::vector<std::string>& argu
   return kept;
 }
 
-bool is_misuse(const base::Error& error) {
+bool is_usage_error(const base::Error& error) {
   return error.code == base::ErrorCode::invalid || error.code == base::ErrorCode::not_found;
 }
 
 }  // namespace
 
-int run_controller(const upgrade::Settings& settings, const ControllerOptions& options) {
-  const auto timeout = upgrade::duration_option("--eviction-timeout", options.eviction_timeout);
+int run_controller(const commands::Settings& settings, const ControllerOptions& options) {
+  const auto timeout = commands::duration_option("--eviction-timeout", options.eviction_timeout);
   if (!timeout) return run::kUsageError;
-  const auto url = upgrade::webhook_url({}, {});
+  const auto url = commands::webhook_url({});
   if (!url) return output::fail(url.error(), run::kUsageError);
 
   std::signal(SIGPIPE, SIG_IGN);
@@ -274,9 +274,9 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
   return run::kSuccess;
 }
 
-int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& options) {
+int wait_for_controller(const commands::Settings& settings, const WaitOptions& options) {
   using enum platform::ControllerState;
-  const auto deadline = upgrade::duration_option("--deadline", options.deadline);
+  const auto deadline = commands::duration_option("--deadline", options.deadline);
   if (!deadline) return run::kUsageError;
 
   const base::ProgressScope progress(base::without_repeats(output::print_error));
@@ -305,7 +305,7 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
   if (!has_ended)
     return output::fail(
         settings.output,
-        is_misuse(has_ended.error()) ? run::Reason::usage_error : run::Reason::not_ready,
+        is_usage_error(has_ended.error()) ? run::Reason::usage_error : run::Reason::not_ready,
         has_ended.error().what);
   if (!*has_ended)
     return output::fail(settings.output,

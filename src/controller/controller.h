@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "commands/settings.h"
 #include "plan/plan.h"
-#include "upgrade/settings.h"
 
 #include <string>
 
@@ -22,7 +22,7 @@ struct ControllerOptions {
 
 // Implements `natsctl controller`: manages the labeled StatefulSets in a namespace until
 // interrupted by a signal. Returns the exit code.
-int run_controller(const upgrade::Settings& settings, const ControllerOptions& options);
+int run_controller(const commands::Settings& settings, const ControllerOptions& options);
 
 struct WaitOptions {
   plan::ExecutorSpec kubernetes;
@@ -32,6 +32,6 @@ struct WaitOptions {
 
 // Implements `natsctl wait`: blocks until the servers run the current Pod template and are healthy,
 // or until the controller reports a refusal, a failure or unhealthy servers. Returns the exit code.
-int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& options);
+int wait_for_controller(const commands::Settings& settings, const WaitOptions& options);
 
 }  // namespace controller

@@ -5,9 +5,9 @@
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "commands/acceptance.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
-#include "upgrade/acceptance.h"
 
 #include <algorithm>
 
@@ -20,7 +20,7 @@ namespace {
 using enum platform::ControllerState;
 
 // Returns a decision if an unready Pod blocks the next run. A broken Pod that the run would replace
-// does not (upgrade/operations/cure.h).
+// does not (commands/operations/recovery_restart.h).
 std::optional<Decision> find_unready_pod(const Workload& workload) {
   const auto is_broken = [&](const platform::Pod& pod) {
     return !pod.uid.empty() && pod.revision != workload.set.revision && !pod.ready &&
@@ -39,7 +39,7 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
 }
 
 std::string find_unknown_id(const std::vector<std::string>& entries) {
-  static const auto catalog = upgrade::finding_catalog();
+  static const auto catalog = commands::finding_catalog();
   for (const auto& entry : entries) {
     auto id = findings::id_of(entry);
     if (std::ranges::find(catalog, id, &findings::Description::id) == catalog.end()) return id;

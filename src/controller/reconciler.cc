@@ -190,8 +190,8 @@ const platform::Pod* Reconciler::next_eviction(const Workload& workload) const {
     const auto eviction = evictions_.pending(pod.uid, now);
     if (!eviction || pod.terminating) continue;
     // Deprioritize requests that are no longer being retried: the client is slow or gone.
-    const bool is_dormant = now - eviction->last > std::chrono::minutes(2);
-    queue.emplace(std::tuple(!eviction->is_drain, is_dormant, eviction->first), &pod);
+    const bool is_abandoned = now - eviction->last > std::chrono::minutes(2);
+    queue.emplace(std::tuple(!eviction->is_drain, is_abandoned, eviction->first), &pod);
   }
   return queue.empty() ? nullptr : queue.begin()->second;
 }

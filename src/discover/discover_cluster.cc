@@ -74,9 +74,9 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   }
 
   // If there is only one set of credentials, it is used for everything.
-  const bool has_two_logins = !request.system_auth.empty();
+  const bool has_system_credentials = !request.system_auth.empty();
   const auto system =
-      has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
+      has_system_credentials ? with_tls_from(request.system_auth, request.auth) : request.auth;
   const auto urls = TRY(resolve_urls(request));
   const auto found = TRY(find_running_servers(urls, request.search, system, request.purpose));
 
@@ -96,10 +96,11 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   }
 
   const bool uses_system_account = found.has_system_account;
-  if ((uses_system_account || has_two_logins) && !system.empty()) result.plan.system_auth = system;
+  if ((uses_system_account || has_system_credentials) && !system.empty())
+    result.plan.system_auth = system;
   result.plan.auth = request.auth;
   // A system account user cannot stand in for a regular client.
-  if (uses_system_account && !has_two_logins) result.plan.auth = {};
+  if (uses_system_account && !has_system_credentials) result.plan.auth = {};
 
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());

@@ -151,7 +151,7 @@ std::set<std::string> server_users(const std::vector<platform::Candidate>& candi
   return users;
 }
 
-bool is_bystander(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers) {
+bool is_unrelated(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers) {
   const auto& place = server.installation;
   if (!platform::traits_of(place.executor).is_behind_ssh) return false;  // named explicitly
 

@@ -35,7 +35,7 @@ std::set<std::string> server_users(const std::vector<platform::Candidate>& candi
 // Returns whether `server` is an unrelated server that happens to share a host with a confirmed
 // cluster member. A server is unrelated if no peer is connected to it or configured to connect to
 // it, even if it claims to be a member.
-bool is_bystander(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers);
+bool is_unrelated(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers);
 
 // Verifies that all servers are connected by routes, gateways or leaf node connections. Otherwise
 // returns ErrorCode::invalid and lists the disconnected groups. A member that has lost all its

@@ -38,8 +38,8 @@ namespace {
 constexpr std::size_t kMaxThreads = 8;
 
 // Typical time for a process to restart, and for a container or Pod to be replaced.
-constexpr base::nanoseconds kShortPatience = std::chrono::seconds(3);
-constexpr base::nanoseconds kPatience = std::chrono::seconds(15);
+constexpr base::nanoseconds kShortRestartTimeout = std::chrono::seconds(3);
+constexpr base::nanoseconds kRestartTimeout = std::chrono::seconds(15);
 
 auto concurrently(const auto& items, const auto& work) {
   return base::map_concurrently(items, kMaxThreads, work);
@@ -107,7 +107,7 @@ class ClusterSearch {
       if (const auto address = address_in(url)) named_.push_back(*address);
     }
     TRY(add_named_servers(urls));
-    remove_bystanders();
+    remove_unrelated_servers();
 
     // A search by StatefulSet or local containers already lists every server.
     if (!urls.empty() || !search_.hosts.empty()) add_reported_servers();
@@ -115,7 +115,7 @@ class ClusterSearch {
     add_members_of_other_users();
     TRY(base::check_canceled());
 
-    remove_bystanders();
+    remove_unrelated_servers();
     TRY(check_connected(servers()));
 
     add_unmonitored_members();
@@ -174,10 +174,10 @@ class ClusterSearch {
     if (!base::contains(found_.notes, note)) found_.notes.push_back(note);
   }
 
-  void remove_bystanders() {
+  void remove_unrelated_servers() {
     const auto all = std::exchange(servers(), {});
     for (const auto& server : all) {
-      if (is_bystander(server, all)) {
+      if (is_unrelated(server, all)) {
         ignore(fmt::format(
             "{}: the server on port {}", server.installation.executor.host, server.varz.port));
       } else {
@@ -758,17 +758,17 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                           const platform::Search& search,
                                           const plan::Auth& system,
                                           Purpose purpose) {
-  const auto patience = purpose == Purpose::change ? kPatience : kShortPatience;
+  const auto timeout = purpose == Purpose::change ? kRestartTimeout : kShortRestartTimeout;
   constexpr std::size_t kMaxNames = 3;
   Result<FoundServers> found = FoundServers();
-  base::Wait wait{.timeout = kShortPatience, .interval = std::chrono::milliseconds(500)};
+  base::Wait wait{.timeout = kShortRestartTimeout, .interval = std::chrono::milliseconds(500)};
 
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
     ClusterSearch attempt(search, system, purpose);
     found = attempt.find(urls);
     const auto& awaited = attempt.awaited();
-    if (awaited.is_certain) wait.timeout = patience;
+    if (awaited.is_certain) wait.timeout = timeout;
     wait.progress = fmt::format("waiting up to {} for {}, which may be restarting",
                                 base::format_duration(wait.timeout),
                                 found ? base::first_few(awaited.names, kMaxNames) : "a server");

@@ -35,12 +35,12 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
 
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.node.name));
   auto configs = config::read_server_configs(members);
-  const auto login = sample && cluster::gives_access(*sample)
-                         ? cluster::read_access_credentials(temp)
-                         : net::GeneratedCredentials();
+  const auto credentials = sample && cluster::gives_access(*sample)
+                               ? cluster::read_access_credentials(temp)
+                               : net::GeneratedCredentials();
   for (auto& [name, config] : configs) {
-    if (config && login && !login->password.empty())
-      config::add_natsctl_users(*config, login->password);
+    if (config && credentials && !credentials->password.empty())
+      config::add_natsctl_users(*config, credentials->password);
   }
 
   for (const auto* node : members) {

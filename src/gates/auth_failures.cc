@@ -38,7 +38,7 @@ void check_auth_failures(ConditionResults& results,
   const auto locked_out = canary::find_locked_out(context.before, context.now, node.name);
   const auto expected = fmt::format("at most {}", locked_out.tolerated);
   const auto now = fresh_sample(context, node.name);
-  if (!now || !now.sample->logins) {
+  if (!now || !now.sample->auth_results) {
     results.unknown(
         node.name,
         now ? "cannot list closed connections from /connz: " + now.sample->error : now.missing,

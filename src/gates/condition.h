@@ -30,7 +30,7 @@ struct ConditionResult {
   // The risks that the operator would have to pass to --accept to override this result.
   std::vector<std::string> risks = {};
   // True if the problem is unlikely to clear on its own after the first few seconds. The health
-  // gate then fails after a short grace period (kPatience) instead of waiting for its full timeout.
+  // gate then fails after a short grace period (kGracePeriod) instead of waiting for its full timeout.
   bool is_lasting = false;
   // True if the problem is on the step's server, and slowness cannot explain it once that server has
   // started. If it persists, it is evidence against the new version or config (invariants I35, I38).
@@ -40,7 +40,7 @@ struct ConditionResult {
   bool operator==(const ConditionResult&) const = default;
 };
 
-inline constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
+inline constexpr base::nanoseconds kGracePeriod = std::chrono::seconds(20);
 
 // Everything needed to evaluate a condition.
 struct GateContext {

@@ -21,7 +21,7 @@
 // - last_progress_ restarts whenever a recovering server makes progress. The timeout is measured
 //   from here, because the time to recover depends on the amount of data.
 // - lasting_since_ runs while a condition reports a problem that is unlikely to clear. The gate
-//   fails when it reaches kPatience, without waiting for the timeout.
+//   fails when it reaches kGracePeriod, without waiting for the timeout.
 // - blamed_since_ runs while a failure is attributed to the change. It never ends the wait, but
 //   determines whether a timeout counts as evidence against the change.
 //
@@ -130,7 +130,7 @@ class GateWaiter::Wait {
 
     auto damage = result_.results;
     std::erase_if(damage, [&](const ConditionResult& one) {
-      return !one.is_damage && !(one.is_lasting && is_out_of_patience(began));
+      return !one.is_damage && !(one.is_lasting && has_grace_period_expired(began));
     });
     result_.failure = main_cause(damage).with_hint();
     if (!damage.empty()) return End::failed;
@@ -143,12 +143,12 @@ class GateWaiter::Wait {
 
   bool is_timed_out(base::Time time) const { return time - last_progress_ >= gate_.timeout; }
 
-  bool is_out_of_patience(base::Time time) const {
-    return lasting_since_ && time - *lasting_since_ >= kPatience;
+  bool has_grace_period_expired(base::Time time) const {
+    return lasting_since_ && time - *lasting_since_ >= kGracePeriod;
   }
 
   cluster::Freshness freshness_at(base::Time time) const {
-    const bool may_fail = is_timed_out(time) || is_out_of_patience(time);
+    const bool may_fail = is_timed_out(time) || has_grace_period_expired(time);
     if (may_fail) return {};
     const bool is_waiting_for_progress = !met_since_ && !result_.results.empty();
     if (is_waiting_for_progress) return cluster::Freshness::paced(now_);
@@ -255,7 +255,7 @@ class GateWaiter::Wait {
       blamed_since_.reset();
     }
     result_.blames_change =
-        is_blamed && time_ - *blamed_since_ >= std::min(kPatience, gate_.timeout / 2);
+        is_blamed && time_ - *blamed_since_ >= std::min(kGracePeriod, gate_.timeout / 2);
   }
 
   // Returns the start of the current stable period, based on polls from before this wait.

@@ -81,9 +81,9 @@ class GateWaiter {
 
   // A function that returns the monitoring data as it was at a given past time
   // (cluster::Poller::cached_at()).
-  using Recall = std::function<cluster::Snapshot(base::Time)>;
+  using SnapshotLookup = std::function<cluster::Snapshot(base::Time)>;
 
-  GateWaiter(base::Clock& clock, Poll poll, Recall recall = nullptr)
+  GateWaiter(base::Clock& clock, Poll poll, SnapshotLookup recall = nullptr)
       : clock_(clock), poll_(std::move(poll)), recall_(std::move(recall)) {}
 
   GateResult wait(const GateRequest& request);
@@ -93,7 +93,7 @@ class GateWaiter {
 
   base::Clock& clock_;
   Poll poll_;
-  Recall recall_;
+  SnapshotLookup recall_;
 };
 
 }  // namespace gates

@@ -225,9 +225,9 @@ void LimitedResults::add(const RiskyState& state,
        .actual = state.actual,
        .expected = state.expected,
        .hint = state.hint,
-       .is_damage = state.outlook == RiskyState::Outlook::permanent,
+       .is_damage = state.persistence == RiskyState::Persistence::permanent,
        .risks = {findings::entry_for(risk.at(subject, {}))},
-       .is_lasting = state.outlook == RiskyState::Outlook::lasting});
+       .is_lasting = state.persistence == RiskyState::Persistence::lasting});
 }
 
 void LimitedResults::add(ConditionResult result) {

@@ -105,15 +105,15 @@ const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& con
 
 // An unmet condition that the operator can override by accepting a risk.
 struct RiskyState {
-  // Whether a problem can clear on its own. `may_pass`: it may clear at any time. `lasting`: it is
+  // Whether a problem can clear on its own. `transient`: it may clear at any time. `lasting`: it is
   // unlikely to clear after the first few seconds (ConditionResult::is_lasting). `permanent`: it
   // never will (ConditionResult::is_damage).
-  enum class Outlook { may_pass, lasting, permanent };
+  enum class Persistence { transient, lasting, permanent };
 
   std::string node;
   std::string actual;
   std::string expected;
-  Outlook outlook = Outlook::lasting;
+  Persistence persistence = Persistence::lasting;
   std::string hint = {};
 };
 

@@ -29,7 +29,7 @@ namespace {
 
 using cluster::GroupReplica;
 using cluster::RaftGroupView;
-using Outlook = RiskyState::Outlook;
+using Persistence = RiskyState::Persistence;
 
 const nats::StreamState& stream_state(const GroupReplica& replica) {
   return replica.stream->state;
@@ -42,7 +42,7 @@ const GroupReplica* find_previous_replica(const JetStreamContext& jetstream,
   return at == jetstream.before->end() ? nullptr : at->second.replica_on(node);
 }
 
-cluster::RunKnowledge knowledge_of(const GateContext& context) {
+cluster::ComparisonContext comparison_context_of(const GateContext& context) {
   return {&context.plan.policy.accept, &context.before};
 }
 
@@ -75,13 +75,13 @@ void add_replica_differences(LimitedResults& problems,
                              const JetStreamContext& jetstream,
                              const RaftGroupView& stream) {
   const auto compared = cluster::compare_replicas(
-      jetstream.samples, *jetstream.groups, stream, knowledge_of(context));
+      jetstream.samples, *jetstream.groups, stream, comparison_context_of(context));
   const auto damage = compared.damage.value_or(cluster::Damage());
-  const auto add = [&](const std::string& node, const std::string& what, Outlook outlook) {
+  const auto add = [&](const std::string& node, const std::string& what, Persistence persistence) {
     problems.add({node,
                   stream.name() + " " + what,
                   "the same messages",
-                  outlook,
+                  persistence,
                   "run natsctl repair, then resume; if the repair finds nothing, add --good " +
                       base::shell_word(stream.path() + "=SERVER")},
                  cluster::kStreamDamaged,
@@ -89,7 +89,7 @@ void add_replica_differences(LimitedResults& problems,
   };
 
   for (const auto& [node, what] : compared.unsettled)
-    add(node, what, damage.is_shifted ? Outlook::permanent : Outlook::may_pass);
+    add(node, what, damage.is_shifted ? Persistence::permanent : Persistence::transient);
   if (damage.is_shifted) return;
 
   const auto nodes = target_nodes(context);
@@ -100,9 +100,10 @@ void add_replica_differences(LimitedResults& problems,
       const bool is_awaited = std::ranges::count(nodes, replica.node, &plan::Node::name) > 0 ||
                               damage.truncated.contains(replica.node);
       if (is_awaited && !cluster::is_known_unhealthy(context.plan, stream))
-        problems.add({replica.node, stream.name() + " " + lag, "all messages", Outlook::may_pass},
-                     cluster::kStreamDamaged,
-                     stream.path());
+        problems.add(
+            {replica.node, stream.name() + " " + lag, "all messages", Persistence::transient},
+            cluster::kStreamDamaged,
+            stream.path());
     } else if (damage.lacking.contains(replica.node) || damage.lacking.contains(leader.node)) {
       add(replica.node,
           fmt::format(
@@ -112,7 +113,7 @@ void add_replica_differences(LimitedResults& problems,
               leader.node,
               stream_state(leader).messages,
               stream_state(leader).first_seq),
-          Outlook::lasting);
+          Persistence::lasting);
     }
   }
 }
@@ -241,7 +242,7 @@ void check_limit(LimitedResults& problems,
         {replica.node,
          fmt::format("{} exceeds its limit with {} messages", stream.name(), state.messages),
          "no rejected messages",
-         Outlook::lasting,
+         Persistence::lasting,
          "delete the newest messages (they were stored even though the publish failed), or raise "
          "the stream limit"},
         cluster::kStreamDamaged,
@@ -256,8 +257,8 @@ bool compare_stream(LimitedResults& problems,
                     const RaftGroupView& stream,
                     const cluster::StreamBaseline& baseline) {
   const auto& leader = *stream.leader();
-  const auto add = [&](const std::string& change, const char* expected, Outlook outlook) {
-    problems.add({leader.node, stream.name() + " " + change, expected, outlook},
+  const auto add = [&](const std::string& change, const char* expected, Persistence persistence) {
+    problems.add({leader.node, stream.name() + " " + change, expected, persistence},
                  cluster::kStreamDamaged,
                  stream.path());
   };
@@ -267,14 +268,16 @@ bool compare_stream(LimitedResults& problems,
     const auto* previous = find_previous_replica(jetstream, stream.stream_key(), leader.node);
     const bool is_confirmed = previous && previous->reported_leader() == leader.node &&
                               !find_reset(*previous, baseline).empty();
-    add(reset, "its previous messages", is_confirmed ? Outlook::permanent : Outlook::may_pass);
+    add(reset,
+        "its previous messages",
+        is_confirmed ? Persistence::permanent : Persistence::transient);
     return true;
   }
 
   const auto reappeared = find_reappeared(stream_state(leader), baseline);
-  if (!reappeared.empty() &&
-      !cluster::may_keep_removed_messages(*jetstream.groups, stream, knowledge_of(context)))
-    add(reappeared, "deleted messages to stay deleted", Outlook::lasting);
+  if (!reappeared.empty() && !cluster::may_keep_removed_messages(
+                                 *jetstream.groups, stream, comparison_context_of(context)))
+    add(reappeared, "deleted messages to stay deleted", Persistence::lasting);
   check_limit(problems, stream, baseline);
   return false;
 }
@@ -291,7 +294,7 @@ std::set<std::string> check_standalone_stores(LimitedResults& problems,
     if (stream.standalone.empty() || stream.storage == cluster::Storage::one_memory) continue;
     auto& has = has_store[stream.standalone];
     has = has || find_same_group(jetstream, before, key) ||
-          accepted.covers(cluster::kStoreLost.id, cluster::path_of(key));
+          accepted.covers(cluster::kStoreNotPersistent.id, cluster::path_of(key));
   }
 
   std::set<std::string> gone;
@@ -301,7 +304,7 @@ std::set<std::string> check_standalone_stores(LimitedResults& problems,
       continue;
     problems.add(
         {stream.standalone, "stream " + key + " and all other streams are gone", "an intact store"},
-        cluster::kStoreLost,
+        cluster::kStoreNotPersistent,
         cluster::path_of(key));
     gone.insert(key);
   }
@@ -319,7 +322,7 @@ void check_restart(LimitedResults& problems,
     problems.add({node,
                   what,
                   "no data loss",
-                  Outlook::permanent,
+                  Persistence::permanent,
                   "check the server log on " + node + " and see `natsctl explain data-lost`"},
                  cluster::kDataLost,
                  path);

@@ -146,9 +146,9 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
         std::sort(expected.begin(), expected.end());
         // After a crash, a leader may keep a size that is one too small. Only the quorum depends on
         // it. Source: nats-server server/raft.go, adjustClusterSizeAndQuorum.
-        const bool has_right_quorum =
+        const bool has_expected_quorum =
             static_cast<std::size_t>(meta.view->cluster_size) / 2 == expected.size() / 2;
-        if (has_right_quorum && names == expected) return;
+        if (has_expected_quorum && names == expected) return;
 
         results.not_met(
             meta.leader,

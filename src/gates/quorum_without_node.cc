@@ -217,7 +217,7 @@ std::vector<ConditionResult> loss_accepted(const GateContext& context) {
       "loss-accepted",
       context,
       "the plan accepts the loss of all memory-only data on " + context.step.node,
-      unaccepted_risk_evaluator(cluster::kStreamLost, context));
+      unaccepted_risk_evaluator(cluster::kMemoryOnlyData, context));
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ bool is_behind(const JetStreamContext& jetstream,
 
 // A leader reports `active` as zero for a peer that it has never heard from.
 bool is_out_of_contact(const nats::RaftPeer& peer) {
-  return peer.offline || peer.active >= kPatience ||
+  return peer.offline || peer.active >= kGracePeriod ||
          (!peer.current && peer.active == base::nanoseconds());
 }
 
@@ -73,7 +73,7 @@ RecoveryWatch::Replica RecoveryWatch::measure(const cluster::RaftGroupView& grou
       .has_leader = peer != nullptr,
       .is_only_cut_off = is_silent && !group.is_in_memory(),
       // A replica knows no peers until it has replayed its Raft log.
-      .is_unheard = peer && is_out_of_contact(*peer) && own && !own->replicas().empty()};
+      .is_out_of_contact = peer && is_out_of_contact(*peer) && own && !own->replicas().empty()};
 
   // The leader counts a snapshot as one Raft entry, however many messages remain to be copied.
   if (peer && group.consumer.empty()) {
@@ -114,7 +114,7 @@ std::map<std::string, RecoveryWatch::Replicas> RecoveryWatch::find_lagging(
     for (const auto& peer : meta.view->replicas) {
       if (!peer_problem(jetstream, peer, meta.leader).empty())
         lagging[peer.name]["the meta group"] = {.missing = peer.lag,
-                                                .is_unheard = is_out_of_contact(peer)};
+                                                .is_out_of_contact = is_out_of_contact(peer)};
     }
   }
   return lagging;
@@ -149,8 +149,8 @@ bool RecoveryWatch::observe_replicas(const GateContext& context) {
   const auto jetstream = make_jetstream_context(context);
   const bool is_complete = jetstream.unavailable.empty() && jetstream.disabled.empty();
   const auto previous = std::exchange(groups_, is_complete ? jetstream.groups : nullptr);
-  const bool has_news = is_complete && groups_ != previous;
-  if (!has_news) return false;
+  const bool has_changed = is_complete && groups_ != previous;
+  if (!has_changed) return false;
 
   sample_time_ = std::min(context.time, cluster::jetstream_time(jetstream.samples));
   auto lagging = find_lagging(context, jetstream);
@@ -213,7 +213,8 @@ Lag RecoveryWatch::lag_of(const std::string& node) const {
     lag.names.insert(name);
     if (!replica.stream.empty()) lag.streams.insert(replica.stream);
     lag.is_only_cut_off &= replica.is_only_cut_off;
-    lag.is_unheard |= replica.is_unheard && sample_time_ - replica.lags_since >= kPatience;
+    lag.is_out_of_contact |=
+        replica.is_out_of_contact && sample_time_ - replica.lags_since >= kGracePeriod;
   }
   lag.without_progress = sample_time_ - std::max(since, server->second.last_movement);
   return lag;
@@ -243,7 +244,7 @@ std::string RecoveryWatch::describe() const {
     const bool follows_leader = std::ranges::any_of(server.lagging, [&](const auto& entry) {
       return entry.second.has_leader && is_lasting(entry.second);
     });
-    if (follows_leader && server.last_progress > sample_time_ - kPatience)
+    if (follows_leader && server.last_progress > sample_time_ - kGracePeriod)
       return node + " is catching up: " + describe_catch_up(server);
   }
   return {};

@@ -44,12 +44,12 @@ struct Lag {
   // survive a temporary loss of quorum (they use file storage, and none is the meta group).
   bool is_only_cut_off = false;
   // True if the server has started its replica of a group, but that group's leader has not heard
-  // from the server for kPatience. A server that is merely slow still answers heartbeats.
-  bool is_unheard = false;
+  // from the server for kGracePeriod. A server that is merely slow still answers heartbeats.
+  bool is_out_of_contact = false;
 
-  bool is_stuck() const { return without_progress >= kPatience; }
+  bool is_stuck() const { return without_progress >= kGracePeriod; }
 
-  bool cannot_rejoin() const { return is_stuck() && is_unheard; }
+  bool cannot_rejoin() const { return is_stuck() && is_out_of_contact; }
 
   // Describes the lag, e.g. "n1 cannot rejoin stream APP/ORDERS and 2 more, and has made no
   // progress for 45s".
@@ -81,7 +81,7 @@ class RecoveryWatch {
     std::uint64_t missing_bytes = 0;
     bool has_leader = true;
     bool is_only_cut_off = false;
-    bool is_unheard = false;
+    bool is_out_of_contact = false;
     base::Time lags_since{};
   };
 

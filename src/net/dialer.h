@@ -63,7 +63,7 @@ plan::Address resolved(const plan::Address& address);
 // The health of the tunnels to a set of addresses, based on recent connection attempts.
 struct TunnelStatus {
   // How long natsctl waits for a broken tunnel to reconnect.
-  static constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
+  static constexpr base::nanoseconds kTimeout = std::chrono::seconds(20);
 
   bool is_used = false;   // a port was reachable only through a tunnel
   int interruptions = 0;  // incremented whenever a required tunnel fails or closes
@@ -71,7 +71,7 @@ struct TunnelStatus {
   std::string failure = {};
   base::nanoseconds broken_for{};
 
-  bool is_lost() const { return is_used && broken_for >= kPatience; }
+  bool is_lost() const { return is_used && broken_for >= kTimeout; }
 };
 
 // Returns the last known status of the tunnels to these addresses or nodes. No I/O.

@@ -5,7 +5,6 @@
 #include "base/injected.h"
 #include "base/proc.h"
 #include "base/text.h"
-#include "net/listening_sockets.h"
 #include "net/network.h"
 #include "net/socket.h"
 
@@ -26,7 +25,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kListening = "0A";  // TCP_LISTEN
+constexpr std::string_view kListening = ":0000 0A ";  // no remote port, and TCP_LISTEN
 
 std::uint32_t parse_hex(std::string_view text) {
   std::uint32_t value = 0;
@@ -100,8 +99,9 @@ std::set<std::string> interface_addresses() {
 std::vector<Listener> parse_listeners(const std::string& text) {
   std::vector<Listener> result;
   for (const auto& line : base::split(text, '\n')) {
+    if (line.find(kListening) == std::string::npos) continue;
     const auto fields = split_words(line);
-    if (fields.size() < 10 || fields[3] != kListening) continue;
+    if (fields.size() < 10) continue;
     const auto colon = fields[1].find(':');
     const auto inode = base::parse_int(fields[9]);
     if (colon == std::string::npos || !inode) continue;
@@ -114,9 +114,8 @@ std::vector<Listener> parse_listeners(const std::string& text) {
 
 std::vector<Listener> all_listeners() {
   if (auto* network = base::Injected<Network>::get()) return network->listeners();
-  if (auto sockets = listening_sockets(); sockets) return *std::move(sockets);
   std::vector<Listener> result;
-  for (const auto* file : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+  for (const auto* file : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
     const auto text = base::read_file(file);
     if (!text) continue;
     for (auto& listener : parse_listeners(*text))

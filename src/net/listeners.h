@@ -9,8 +9,7 @@
 #include <string>
 #include <vector>
 
-// Lists this host's TCP listeners. Queries the kernel (listening_sockets.h), and falls back to
-// /proc/net/tcp and /proc/net/tcp6.
+// Lists this host's TCP listeners, from /proc/net/tcp and /proc/net/tcp6.
 namespace net {
 
 struct Listener {

@@ -33,15 +33,15 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
 }
 
 std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
-                                              const nats::Url& login,
+                                              const nats::Url& credentials,
                                               const std::string& identity,
                                               base::nanoseconds timeout) {
   const auto log_in = [&](const std::string& line) -> std::string {
     if (!line.starts_with(kInfo)) return {};
     const auto info = base::Json::parse(line.substr(kInfo.size()));
     if (!info || (identity.empty() && (*info)["tls_required"] == base::Json(true))) return {};
-    const auto connect = base::Json::object({{"user", login.user},
-                                             {"pass", login.password},
+    const auto connect = base::Json::object({{"user", credentials.user},
+                                             {"pass", credentials.password},
                                              {"name", "natsctl"},
                                              {"verbose", false},
                                              {"cluster", (*info)["cluster"].text()}});

@@ -28,7 +28,7 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
 // credentials, or nullopt if the result is inconclusive.
 // Source: nats-server server/client.go, processConnect.
 std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
-                                              const nats::Url& login,
+                                              const nats::Url& credentials,
                                               const std::string& identity,
                                               base::nanoseconds timeout);
 

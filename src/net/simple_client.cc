@@ -24,7 +24,6 @@ ConnectSettings settings_for(const ClientOptions& client, const char* name, Reco
 
 base::Result<void> subscribe(const ClientOptions& client,
                              const std::string& subject,
-                             const std::string& queue,
                              const SubscribeOptions& options,
                              const std::stop_token& stop) {
   std::mutex mutex;
@@ -48,7 +47,7 @@ base::Result<void> subscribe(const ClientOptions& client,
   settings.events.reconnected = [&] { set_flag(has_reconnected); };
   settings.events.closed = [&] { set_flag(closed); };
   const auto connection = TRY(NatsConnection::open(settings));
-  TRY(connection->subscribe(subject, queue, [&](const Message& message) {
+  TRY(connection->subscribe(subject, {}, [&](const Message& message) {
     const std::lock_guard lock(mutex);
     if (options.max_messages > 0 && received >= options.max_messages) return;
     options.on_message(message);

@@ -35,7 +35,6 @@ struct SubscribeOptions {
 // if the connection is lost.
 base::Result<void> subscribe(const ClientOptions& client,
                              const std::string& subject,
-                             const std::string& queue,
                              const SubscribeOptions& options,
                              const std::stop_token& stop);
 

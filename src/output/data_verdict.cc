@@ -27,12 +27,12 @@ const findings::Kind* find_accepted_loss(const findings::Acceptances& accepted,
                                          bool may_have_dead_letters) {
   const std::array<std::pair<const findings::Kind*, bool>, 7> risks = {
       {{&cluster::kDataLost, true},
-       {&cluster::kStreamLost, storage == cluster::Storage::one_memory},
-       {&cluster::kStoreLost, storage == cluster::Storage::one_disk},
+       {&cluster::kMemoryOnlyData, storage == cluster::Storage::one_memory},
+       {&cluster::kStoreNotPersistent, storage == cluster::Storage::one_disk},
        {&cluster::kDeadLetters, may_have_dead_letters},
        {&cluster::kStreamUnhealthy, true},
        {&cluster::kStreamDamaged, true},
-       {&cluster::kAcknowledgedMessages, true}}};
+       {&cluster::kAckedMessagesRetained, true}}};
   for (const auto& [risk, applies] : risks) {
     if (applies && accepted.covers(risk->id, cluster::path_of(key))) return risk;
   }

@@ -79,8 +79,10 @@ struct EventText {
   std::string operator()(const run::ApprovalGiven&) const { return event.text; }
 
   std::string operator()(const run::HoldStarted&) const {
-    return terminal.paint(Color::yellow,
-                          fmt::format("on hold before {} because {}", event.node, event.text));
+    return terminal.paint(
+        Color::yellow,
+        fmt::format(
+            "on hold{} because {}", event.node.empty() ? "" : " before " + event.node, event.text));
   }
 
   std::string operator()(const run::HoldEnded&) const { return event.text; }

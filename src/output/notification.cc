@@ -54,11 +54,11 @@ std::string describe_ending(const run::RunState& state) {
   for (const auto& impact : state.impact)
     text += "\n" + for_chat(impact);
   if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
-  for (const auto& left : state.left)
+  for (const auto& left : state.follow_ups)
     text += "\nLeft to do: " + for_chat(left);
-  const auto ways = run::recovery_options(state);
-  if (state.phase == run::Phase::paused && !ways.empty())
-    text += with_command(ways.front().purpose, ways.front().command);
+  const auto options = run::recovery_options(state);
+  if (state.phase == run::Phase::paused && !options.empty())
+    text += with_command(options.front().purpose, options.front().command);
   return text;
 }
 

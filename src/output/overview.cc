@@ -11,8 +11,8 @@
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
+#include "playbook/render.h"
 #include "playbook/replacement.h"
-#include "playbook/table.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -80,7 +80,7 @@ std::string temporary_changes(const plan::Plan& plan,
   if (!names.empty()) {
     changes.push_back(fmt::format(
         "{} {} scaled to R3", base::first_few(names, 2), names.size() == 1 ? "is" : "are"));
-    const auto& copied = preview.chosen.replication;
+    const auto& copied = preview.forecast.replication;
     if (const auto bytes = copied.disk + copied.memory; bytes > 0)
       changes.back() += fmt::format(" ({} to copy)", base::format_bytes(bytes));
   }
@@ -100,10 +100,10 @@ std::string describe_expected_outage(const playbook::Steps& steps, const Texts& 
 
 // In a small cluster, moving the clients takes seconds and needs no explanation.
 std::string describe_drains(const playbook::Forecast& forecast) {
-  if (!forecast.has_many_clients || forecast.moved == 0) return {};
-  const bool is_adaptive =
-      std::ranges::count(
-          forecast.rows, playbook::DrainMethod::rate, &playbook::ForecastRow::method) > 0;
+  if (!forecast.has_many_clients || forecast.drains.empty()) return {};
+  const bool is_adaptive = std::ranges::any_of(forecast.drains, [](const auto& drain) {
+    return drain.second == playbook::DrainMethod::rate;
+  });
   return is_adaptive ? "moved at a rate that the other servers can authenticate"
                      : "moved at a steady rate by lame duck mode";
 }
@@ -230,8 +230,9 @@ std::string overview_of_run(const plan::Plan& plan,
   for (const auto& skipped : preview.steps.skipped)  // a take-over may still verify such a node
     std::erase(nodes, skipped.node);
   auto facts = size_of_cluster(plan, view, now);
-  facts.push_back("about " + playbook::format_estimate(
-                                 preview.chosen.total * details.releases.size() + details.pauses));
+  facts.push_back(
+      "about " +
+      playbook::format_estimate(preview.forecast.total * details.releases.size() + details.pauses));
   const auto from = other_releases(plan, now);
   const auto& earlier = details.predecessor;
   Texts skipped;
@@ -249,7 +250,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("servers", describe_unnamed_servers(plan, now), terminal) +
          row("order", describe_node_order(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
-         row("clients", describe_drains(preview.chosen), terminal) +
+         row("clients", describe_drains(preview.forecast), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
@@ -257,10 +258,10 @@ std::string overview_of_run(const plan::Plan& plan,
          row("caution", details.caution, terminal);
 }
 
-std::string overview_of_cure(const plan::Plan& plan,
-                             const cluster::Snapshot& now,
-                             const cluster::Diagnosis& fault,
-                             const Terminal& terminal) {
+std::string overview_of_recovery_restart(const plan::Plan& plan,
+                                         const cluster::Snapshot& now,
+                                         const cluster::Diagnosis& fault,
+                                         const Terminal& terminal) {
   Texts others;
   for (const auto& node : plan.nodes) {
     if (node.name != fault.node && plan.is_selected(node.name)) others.push_back(node.name);
@@ -335,7 +336,7 @@ std::string overview_of_replacement(const plan::Plan& plan,
   return first_line(name_clusters(plan),
                     successor.empty() ? leaving + (servers.ahead.empty() ? " leaves" : " leave")
                                       : leaving + " → " + successor,
-                    {"about " + playbook::format_estimate(preview.chosen.total)},
+                    {"about " + playbook::format_estimate(preview.forecast.total)},
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("moves", details.streams.empty() ? "the clients of " + leaving : moved, terminal) +
@@ -357,7 +358,7 @@ std::string overview_of_reload(const plan::Plan& plan,
   const auto& steps = preview.steps;
   const auto view = cluster::observe(plan, now);
   auto facts = size_of_cluster(plan, view, now);
-  facts.push_back("about " + playbook::format_estimate(preview.chosen.total));
+  facts.push_back("about " + playbook::format_estimate(preview.forecast.total));
 
   const auto reloaded = playbook::reloaded_nodes(steps);
   Texts restarted;

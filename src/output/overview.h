@@ -40,10 +40,10 @@ std::string overview_of_run(const plan::Plan& plan,
                             const Terminal& terminal);
 
 // `plan` selects all servers that the command restarts, including the faulty one.
-std::string overview_of_cure(const plan::Plan& plan,
-                             const cluster::Snapshot& now,
-                             const cluster::Diagnosis& fault,
-                             const Terminal& terminal);
+std::string overview_of_recovery_restart(const plan::Plan& plan,
+                                         const cluster::Snapshot& now,
+                                         const cluster::Diagnosis& fault,
+                                         const Terminal& terminal);
 
 struct RepairDetails {
   findings::Findings streams;      // a note for each stream to repair

@@ -39,7 +39,7 @@ StepResult make_step_result(const run::Event& event, const run::RunState& state)
 void apply_event(RunResult& result, const run::Event& event) {
   if (event.is<run::StepStarted>()) result.steps.push_back(make_step_result(event, result.state));
   if (const auto* ending = event.ending()) {
-    result.readers = ending->readers;
+    result.consumers = ending->consumers;
     result.longest_outage = std::max(result.longest_outage, ending->longest_outage);
     if (ending->traffic) result.traffic = ending->traffic;
     for (const auto& [name, baseline] : ending->jetstream)

@@ -33,7 +33,7 @@ struct RunResult {
   std::vector<StepResult> steps;  // in order of execution, followed by those not executed
   base::nanoseconds took{};       // from the first event to the last, including pauses
   std::optional<probe::ProbeResult> traffic;  // nullopt if there was no traffic probe
-  run::ConsumerReport readers;                // as observed by the last natsctl process
+  run::ConsumerReport consumers;              // as observed by the last natsctl process
   base::milliseconds longest_outage{};        // see run::Ending
   // The JetStream state at the end of the run, or nullopt without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;

@@ -84,10 +84,10 @@ std::string describe_reconnected_applications(const run::ApplicationCount& count
   const auto part_of = [](std::int64_t part, std::int64_t all, const char* noun) {
     return fmt::format("{} of {}", part, base::count_of(static_cast<std::size_t>(all), noun));
   };
-  auto text = part_of(count.back, count.expected, "application") +
+  auto text = part_of(count.reconnected, count.expected, "application") +
               (is_any_stalled ? " connected" : " reconnected");
   if (count.instances == 0) return text;
-  return text + " (" + part_of(count.instances_back, count.instances, "instance") + ")";
+  return text + " (" + part_of(count.instances_reconnected, count.instances, "instance") + ")";
 }
 
 std::string cause_of_stop(const run::RunState& state,
@@ -138,24 +138,25 @@ std::string describe_verification(const run::RunState& state, const run::Ending&
   std::vector<std::string> parts;
   if (ending.applications.expected > 0)
     parts.push_back(
-        describe_reconnected_applications(ending.applications, !ending.readers.stalled.empty()));
+        describe_reconnected_applications(ending.applications, !ending.consumers.stalled.empty()));
   if (auto streams = verified_streams(state, ending); !streams.empty())
     parts.push_back(std::move(streams));
   return base::join(parts, "; ");
 }
 
-std::string describe_consumer_impact(const run::ConsumerReport& readers) {
+std::string describe_consumer_impact(const run::ConsumerReport& consumers) {
   constexpr std::size_t kMaxStalled = 2;
   std::vector<std::string> parts;
-  if (!readers.stalled.empty())
+  if (!consumers.stalled.empty())
     parts.push_back(
-        fmt::format("stalled with a backlog: {}", base::first_few(readers.stalled, kMaxStalled)));
-  if (readers.longest_pause >= std::chrono::seconds(1))
+        fmt::format("stalled with a backlog: {}", base::first_few(consumers.stalled, kMaxStalled)));
+  if (consumers.longest_pause >= std::chrono::seconds(1))
     parts.push_back(fmt::format("longest pause of a consumer: {} ({})",
-                                format_whole_seconds(readers.longest_pause),
-                                readers.paused_consumer));
-  if (!readers.disconnected.empty())
-    parts.push_back(base::count_of(readers.disconnected.size(), "stalled client") + " reconnected");
+                                format_whole_seconds(consumers.longest_pause),
+                                consumers.paused_consumer));
+  if (!consumers.disconnected.empty())
+    parts.push_back(base::count_of(consumers.disconnected.size(), "stalled client") +
+                    " reconnected");
   return base::join(parts, "; ");
 }
 
@@ -183,7 +184,7 @@ std::string summary_text(const ProgressState& progress,
         format_whole_seconds(state.ended - state.started));
     add(describe_verification(state, ending));
     add(describe_outage(ending.longest_outage));
-    add(describe_consumer_impact(ending.readers));
+    add(describe_consumer_impact(ending.consumers));
     add(state.balance);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
@@ -195,8 +196,8 @@ std::string summary_text(const ProgressState& progress,
       add(describe_outage(ending.longest_outage));
       add(state.balance);
     }
-    if (ending.impact.empty() || !ending.readers.stalled.empty())
-      add(describe_consumer_impact(ending.readers));
+    if (ending.impact.empty() || !ending.consumers.stalled.empty())
+      add(describe_consumer_impact(ending.consumers));
   }
 
   for (const auto& line : describe_exits(state))
@@ -214,7 +215,7 @@ std::string summary_text(const ProgressState& progress,
 
 std::string follow_ups_text(const run::RunState& state, int width) {
   std::string text;
-  for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
+  for (const auto& line : base::split(base::join(state.follow_ups, "\n"), '\n')) {
     // Indented lines are commands. Do not wrap them, so that they can be copied.
     if (!line.empty()) text += line.starts_with("  ") ? line + "\n" : wrap(line, width);
   }
@@ -222,21 +223,21 @@ std::string follow_ups_text(const run::RunState& state, int width) {
 }
 
 std::string recovery_options_text(const run::RunState& state, const Terminal& terminal) {
-  const auto ways = run::recovery_options(state);
+  const auto options = run::recovery_options(state);
   std::size_t width = 0;
   std::size_t longest = 0;
-  for (const auto& way : ways) {
-    width = std::max(width, way.purpose.size() + 2);
-    longest = std::max(longest, columns(way.command));
+  for (const auto& option : options) {
+    width = std::max(width, option.purpose.size() + 2);
+    longest = std::max(longest, columns(option.command));
   }
 
   // Commands are never wrapped, so that they can be copied.
   const bool fits = std::cmp_less_equal(width + longest, terminal.width);
   std::string text;
-  for (const auto& way : ways) {
-    const auto purpose = way.purpose + ":";
+  for (const auto& option : options) {
+    const auto purpose = option.purpose + ":";
     text += (fits ? fmt::format("{:<{}}", purpose, width) : purpose + "\n  ") +
-            terminal.paint(Color::bold, way.command) + "\n";
+            terminal.paint(Color::bold, option.command) + "\n";
   }
   return text;
 }

@@ -27,7 +27,7 @@ std::string describe_verification(const run::RunState& state, const run::Ending&
 // Describes the impact on consumers: "longest pause of a consumer: 3s (APP/ORDERS/DUR); 2 stalled
 // clients reconnected". Consumers that are still stalled come first. Pauses shorter than a second
 // are omitted.
-std::string describe_consumer_impact(const run::ConsumerReport& readers);
+std::string describe_consumer_impact(const run::ConsumerReport& consumers);
 
 // Returns, for example, "R1 and R2 streams were offline for up to 2s"; empty if none was.
 std::string describe_outage(base::milliseconds longest);

@@ -37,8 +37,8 @@ void RunView::show(const run::Event& event) {
 
   const bool asks = event.is<run::ApprovalRequested>();
   if (prompt_ && asks) prompt_->open();
-  const bool has_news = event.is<run::ClusterSampled>() && !event.text.empty();
-  if (prompt_ && !asks && (has_news || !event.is<run::ClusterSampled>())) prompt_->close();
+  const bool has_changed = event.is<run::ClusterSampled>() && !event.text.empty();
+  if (prompt_ && !asks && (has_changed || !event.is<run::ClusterSampled>())) prompt_->close();
   if (event.ending() != nullptr || asks) printer_.clear();
 
   switch (format_) {
@@ -55,7 +55,7 @@ void RunView::show(const run::Event& event) {
 
   if (asks) print_server_to_approve();
   if (prompt_ && asks) print_question();
-  if (prompt_ && has_news && progress_.state.question) prompt_->open();
+  if (prompt_ && has_changed && progress_.state.question) prompt_->open();
   if (event.is<run::ClusterSampled>() && health != health_to_approve()) {
     // Show the current health, since the operator may answer hours later.
     if (prompt_) prompt_->close();
@@ -126,7 +126,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
                                    const std::function<bool()>& is_active) {
   const auto& terminal = printer_.terminal();
   const auto& state = progress_.state;
-  std::optional<run::Event> unsaid;  // a wait not yet printed; it is journaled only on change
+  std::optional<run::Event> unprinted;  // a wait not yet printed; it is journaled only on change
   for (;;) {
     const bool is_last_read = stop.stop_requested() || !is_active();
     const auto events = reader.read();
@@ -136,14 +136,14 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
       show(event);
       if (event.ending() != nullptr) return {};
       if (event.is<run::ClusterSampled>()) continue;
-      unsaid = event.is<run::StepWaiting>() && last_line_ < event.time ? std::optional(event)
-                                                                       : std::nullopt;
+      unprinted = event.is<run::StepWaiting>() && last_line_ < event.time ? std::optional(event)
+                                                                          : std::nullopt;
     }
     if (is_last_read) return {};
 
-    if (unsaid) unsaid->time = clock.wall();
-    if (unsaid && format_ == Output::text && should_print(*unsaid))
-      print_text(*std::exchange(unsaid, std::nullopt));
+    if (unprinted) unprinted->time = clock.wall();
+    if (unprinted && format_ == Output::text && should_print(*unprinted))
+      print_text(*std::exchange(unprinted, std::nullopt));
 
     if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
       printer_.clear();
@@ -167,11 +167,11 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
   document.set("impact", base::Json(state.impact));
-  document.set("left", base::Json(state.left));
+  document.set("follow_ups", base::Json(state.follow_ups));
 
   auto commands = base::Json::array();
-  for (const auto& way : run::recovery_options(state))
-    commands.push(base::Json::object({{"purpose", way.purpose}, {"command", way.command}}));
+  for (const auto& option : run::recovery_options(state))
+    commands.push(base::Json::object({{"purpose", option.purpose}, {"command", option.command}}));
   document.set("next", std::move(commands));
 
   auto found = base::Json::array();

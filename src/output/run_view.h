@@ -73,7 +73,7 @@ class RunView {
   std::vector<run::Event> events_;  // collected only for Output::json
 };
 
-// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "impact", "left",
+// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "impact", "follow_ups",
 // "next", "findings", "events"}. `next` lists the recovery options. Cluster samples are omitted.
 base::Json events_to_json(const std::vector<run::Event>& events);
 

@@ -29,7 +29,7 @@ std::string report_header(const RunResult& result, int width) {
   add("", state.message);
   add("traffic", traffic_sentence(result.traffic));
   add("outage", describe_outage(result.longest_outage));
-  add("consumers", describe_consumer_impact(result.readers));
+  add("consumers", describe_consumer_impact(result.consumers));
   add("jetstream", jetstream_summary(result));
 
   for (const auto& line : describe_exits(state))

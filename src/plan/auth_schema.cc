@@ -70,11 +70,6 @@ MapSchema<Auth> make_auth_schema() {
 
 }  // namespace
 
-const MapSchema<Secret>& notify_map() {
-  static const MapSchema<Secret> schema = secret_keys("url", "the webhook URL");
-  return schema;
-}
-
 const MapSchema<Auth>& auth_map() {
   static const MapSchema<Auth> schema = make_auth_schema();
   return schema;

@@ -105,6 +105,13 @@ struct ClusterView {
   bool toggles_jetstream = false;  // the run enables or disables JetStream
 
   bool operator==(const ClusterView&) const = default;
+
+  std::int64_t total_clients() const {
+    std::int64_t total = 0;
+    for (const auto& [name, node] : nodes)
+      total += node.clients;
+    return total;
+  }
 };
 
 }  // namespace plan

@@ -115,9 +115,9 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   result.context.clear();
 
   // An authentication method in `auth` overrides the context's; the two are never combined.
-  const bool logs_in =
+  const bool has_credentials =
       !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() || !auth.creds.empty();
-  if (!logs_in) {
+  if (!has_credentials) {
     result.user = context.user;
     set_if_empty(result.password, context.password);
     result.token = context.token;

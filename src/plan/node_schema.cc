@@ -59,13 +59,13 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 &Spec::start,
                 text_value(),
                 "Command that starts the server if systemd is not used; it must run "
-                "$NATSCTL_PROGRAM (current/nats-server under executor.dir)"),
+                "$NATSCTL_BINARY (current/nats-server under executor.dir)"),
       key<Spec>(
           "stop", &Spec::stop, text_value(), "Command that stops the server; default: SIGINT"),
       key<Spec>("install",
                 &Spec::install,
                 text_value(),
-                "Command that installs $NATSCTL_PROGRAM where the process supervisor expects it; "
+                "Command that installs $NATSCTL_BINARY where the process supervisor expects it; "
                 "runs before the restart"),
       key<Spec>("container",
                 &Spec::container,

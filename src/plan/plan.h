@@ -210,10 +210,10 @@ struct TempNode {
 enum class OnFailure { pause, rollback };
 
 // The ID of the finding that warns about a disruptive server config change.
-inline constexpr const char* kConfigChangeRisk = "config-change";
+inline constexpr const char* kConfigChangeRisk = "disruptive-config-change";
 
 struct Policy {
-  std::string playbook = "temp-node";  // name of a built-in playbook, or a file
+  std::string playbook = "upgrade";  // name of a built-in playbook, or a file
 
   struct Drain {
     base::nanoseconds duration = std::chrono::minutes(2);  // lame_duck_duration of the servers
@@ -312,7 +312,6 @@ struct Plan {
   Auth auth;                        // credentials of an ordinary user
   std::optional<Auth> system_auth;  // system account credentials, if any
   Hooks hooks;
-  Secret notify;  // webhook URL, if any
 
   // Returns the node with this name, or null if there is none. Excluded nodes and the temporary
   // node are also searched.

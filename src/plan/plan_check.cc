@@ -290,7 +290,6 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
   check_routes(plan, locations, problems);
   check_monitoring(plan, locations, problems);
   check_policy(plan, locations, problems);
-  check_secret(plan.notify, "notify", "url", locations, problems);
   check_auth(plan.auth, "auth", locations, problems);
   check_system_auth(plan, locations, problems);
   if (plan.probe) check_auth(plan.probe->auth, "probe.auth", locations, problems);

@@ -222,11 +222,6 @@ const MapSchema<Plan>& plan_map() {
                 "System account credentials, with the same keys as `auth`; if omitted, natsctl "
                 "tries to reach the system account through the temporary node"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
-      key<Plan>("notify",
-                &Plan::notify,
-                map_value(notify_map()),
-                "Webhook to notify about run starts, pauses, approvals and results; NATSCTL_NOTIFY "
-                "and --notify-file take precedence"),
   };
   return shape;
 }

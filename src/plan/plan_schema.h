@@ -14,7 +14,6 @@ const MapSchema<TempNode>& temp_node_map();
 const MapSchema<Policy>& policy_map();
 const MapSchema<Probe>& probe_map();
 const MapSchema<Auth>& auth_map();
-const MapSchema<Secret>& notify_map();
 const MapSchema<Hooks>& hooks_map();
 
 // Codecs for a node and for the temporary node. Both merge in `defaults` and fill in derived

@@ -54,11 +54,13 @@ const MapSchema<Policy::Canary>& canary_map() {
       key<Canary>("nodes",
                   &Canary::nodes,
                   number_value(0, 1000),
-                  "Number of canary nodes to upgrade and observe before the rest; default 0"),
+                  "Number of canary nodes to upgrade and observe before the rest; default 1 with "
+                  "`soak` or in a downgrade, and otherwise 0"),
       key<Canary>("soak",
                   &Canary::soak,
                   optional_value(duration_value()),
-                  "How long to observe the canary nodes; default: set by the playbook"),
+                  "How long the cluster must stay healthy after the canary nodes; default 2m, or "
+                  "1m in a downgrade"),
   };
   return shape;
 }
@@ -152,7 +154,7 @@ const MapSchema<Policy>& policy_map() {
       key<Policy>("playbook",
                   &Policy::playbook,
                   playbook_value(),
-                  "Built-in playbook name, or path to a playbook file; default temp-node"),
+                  "Built-in playbook name, or path to a playbook file; default upgrade"),
       key<Policy>(
           "drain", &Policy::drain, map_value(drain_map()), "The servers' lame duck mode settings"),
       key<Policy>("gates",

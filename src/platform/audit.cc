@@ -5,6 +5,16 @@
 
 namespace platform {
 
+const findings::Kind kCommandLineChanges(
+    {.id = "command-line-changes",
+     .severity = findings::Severity::risk,
+     .why = "The server would restart with a different command line.",
+     .explanation =
+         "The running server's command line differs from the one that its next start will use: the "
+         "node's `config` and `args`, or an ExecStart that was edited in the meantime. Accept this "
+         "only if the run is meant to change the command line. natsctl does not show a unit's "
+         "arguments, because they may contain passwords, and checks only the current ones."});
+
 const findings::Kind kDirectoryUnusable(
     {.id = "directory-unusable",
      .severity = findings::Severity::error,
@@ -13,10 +23,10 @@ const findings::Kind kDirectoryUnusable(
          "natsctl needs write access to executor.dir. With sudo, it creates the directory as root. "
          "The server's user must be able to execute binaries in it. Home directories are often "
          "inaccessible to that user, and hardened hosts often mount /var or /home with `noexec`. "
-         "Use `--save plan.yaml` to write a plan in which you can change executor.dir."});
+         "Use `natsctl discover` to write a plan in which you can change executor.dir."});
 
-const findings::Kind kTempNodeRefused(
-    {.id = "temp-node-refused",
+const findings::Kind kTempNodeNotCreated(
+    {.id = "temp-node-not-created",
      .severity = findings::Severity::error,
      .why = "The temporary node cannot be started.",
      .explanation = "natsctl derives the temporary node's config from a cluster member's config, "
@@ -35,14 +45,15 @@ const findings::Kind kAbruptStop(
          "draining. This affects reboots and manual restarts, but not the upgrade.",
      .source = "docs.nats.io/running-a-nats-service/nats_admin/lame_duck_mode"});
 
-const findings::Kind kExecutorMismatch(
-    {.id = "executor-mismatch",
+const findings::Kind kPlanMismatch(
+    {.id = "plan-mismatch",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot restart the server in the way that the plan describes.",
-     .explanation =
-         "A node's `executor` key describes where the server runs and what starts it. natsctl "
-         "found either no server at that location or one that is started differently. Run `natsctl "
-         "discover` to generate a plan with the correct settings."});
+     .why = "natsctl cannot check and restart the server in the way that the plan describes.",
+     .explanation = "A node's `executor`, `config` and `args` describe where the server runs, what "
+                    "starts it, and which config it loads. natsctl found no server there, or one "
+                    "that is started differently.\n\n`natsctl discover` writes a plan with the "
+                    "correct settings. To find a process, it must run on the server's host as the "
+                    "server's user or as root, or reach the host with --ssh."});
 
 const findings::Kind kInterruptedRun(
     {.id = "interrupted-run",

@@ -10,11 +10,12 @@
 namespace platform {
 
 extern const findings::Kind kAbruptStop;
+extern const findings::Kind kCommandLineChanges;
 extern const findings::Kind kDirectoryUnusable;
-extern const findings::Kind kExecutorMismatch;
+extern const findings::Kind kPlanMismatch;
 extern const findings::Kind kInterruptedRun;
 extern const findings::Kind kKubernetesPermissions;
-extern const findings::Kind kTempNodeRefused;
+extern const findings::Kind kTempNodeNotCreated;
 extern const findings::Kind kUnstableAddress;
 extern const findings::Kind kWrongRelease;
 

@@ -17,7 +17,7 @@ class HostAccess {
   virtual ~HostAccess() = default;
 
   // Runs a command on the host and waits for it to exit. If argv[0] is a server binary (from
-  // Releases::program() or RunningServer::binary), the command sees the same files as the server,
+  // Releases::binary_path() or RunningServer::binary), the command sees the same files as the server,
   // even if the server runs in a container.
   virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
 

@@ -48,8 +48,16 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
   return !base::contains(facts.running ? facts.running->listens : facts.busy_ports, reported_port);
 }
 
+bool uses_pod_template(const plan::Node& node) {
+  return traits_of(node.executor).starts_from_template;
+}
+
+bool uses_pod_template(const plan::Plan& plan) {
+  return !plan.nodes.empty() && uses_pod_template(plan.nodes.front());
+}
+
 std::string missing_server_remedy(const plan::Plan& plan) {
-  return !plan.nodes.empty() && traits_of(plan.nodes.front().executor).starts_from_template
+  return uses_pod_template(plan)
              ? "If the StatefulSet was scaled down, scale it back up; the Pod's volume still holds "
                "its streams. Otherwise, wait for the Pod to start."
              : "Start the server.";

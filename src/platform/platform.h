@@ -55,6 +55,10 @@ struct Traits {
 
 Traits traits_of(const plan::ExecutorSpec& spec);
 
+// Return whether the node, or the plan's members, have Traits::starts_from_template.
+bool uses_pod_template(const plan::Node& node);
+bool uses_pod_template(const plan::Plan& plan);
+
 // Tells the dialer (net/dialer.h) how to reach the node's addresses, for example through ssh.
 // Unrelated to NATS cluster routes. Idempotent. No I/O.
 void add_routes(const plan::Node& node);

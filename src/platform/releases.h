@@ -46,7 +46,7 @@ class Releases {
 
   // Returns the binary or image for `version`, for use as argv[0] in HostAccess::run(). Fails if
   // that version has not been installed with stage().
-  virtual base::Result<plan::fs::path> program(const std::string& version) = 0;
+  virtual base::Result<plan::fs::path> binary_path(const std::string& version) = 0;
 
   // Deletes all state that natsctl stores for this node. Returns ErrorCode::refused if the node's
   // server is running.

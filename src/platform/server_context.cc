@@ -121,7 +121,7 @@ ServerContext ServerContext::read(const std::string& text) {
     if (line == kEnvironment) {
       for (const auto& entry : base::split(std::string_view(text).substr(at), '\0')) {
         const auto equals = entry.find('=');
-        if (equals != std::string::npos && !entry.starts_with("NATSCTL_PROGRAM="))
+        if (equals != std::string::npos && !entry.starts_with("NATSCTL_BINARY="))
           context.environment[entry.substr(0, equals)] = entry.substr(equals + 1);
       }
       break;

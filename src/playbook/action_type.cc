@@ -208,10 +208,9 @@ const std::vector<ActionType>& action_types() {
                   "natsctl connects to if that restores missing interest",
        .effect = repairs_interest},
       {.name = "rebalance-clients",
-       .meaning = "moves clients in batches until no node has more than `max_over_mean` (default "
-                  "1.2) times the mean, rounded up; reports the reason if that is not possible",
-       .effect = balances_clients,
-       .arguments = {"max_over_mean"}},
+       .meaning = "moves clients in batches until no node has more than "
+                  "1.2 times the mean, rounded up; reports the reason if that is not possible",
+       .effect = balances_clients},
       {.name = "test-reconnect",
        .meaning = "closes one connection of an application after `interval` (default 1s) and "
                   "reports whether it reconnects to another server within `timeout` (default 30s); "

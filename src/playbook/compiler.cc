@@ -194,9 +194,9 @@ class StepListBuilder {
 
   void add_nodes(const Phase& phase) {
     add_left_over_steps(phase);
-    const auto canary_nodes = static_cast<std::size_t>(plan_.policy.canary.nodes);
-    const auto canary =
-        playbook_.canary.empty() ? canary_nodes : std::max(canary_nodes, std::size_t{1});
+    const auto& policy = plan_.policy.canary;
+    const bool needs_canary = policy.soak || playbook_.release == ReleaseChange::downgrade;
+    const auto canary = static_cast<std::size_t>(std::max(policy.nodes, needs_canary ? 1 : 0));
     for (std::size_t i = 0; i < node_order_.nodes.size(); ++i) {
       const auto& node = node_order_.nodes[i];
       add_hooks(plan_.hooks.before_node, node, "before");
@@ -204,24 +204,16 @@ class StepListBuilder {
         if (is_enabled(step, node)) add_step_of_turn(make_step(step, node), i);
       }
       add_hooks(plan_.hooks.after_node, node, "after");
-      if (i + 1 == canary && canary < node_order_.nodes.size()) add_canary_steps();
+      if (i + 1 == canary && canary < node_order_.nodes.size()) add_canary_gate();
     }
   }
 
-  // Adds the playbook's canary steps, held for the plan's soak time. If the playbook has none, adds
-  // only the soak.
-  void add_canary_steps() {
-    if (playbook_.canary.empty()) return add_soak();
-    for (const auto& from : playbook_.canary) {
-      if (!is_enabled(from)) continue;
-      auto step = make_step(from, "");
-      if (step.gate) {
-        step.gate->stable_for = plan_.policy.canary.soak.value_or(step.gate->stable_for);
-        step.gate->timeout =
-            std::max(step.gate->timeout, step.gate->stable_for + plan_.policy.gates.timeout);
-      }
-      add(std::move(step));
-    }
+  void add_canary_gate() {
+    auto step = make_step({kWait, {}, "canary-healthy"}, "");
+    auto& gate = *step.gate;
+    gate.stable_for = plan_.policy.canary.soak.value_or(gate.stable_for);
+    gate.timeout = std::max(gate.timeout, gate.stable_for + plan_.policy.gates.timeout);
+    add(std::move(step));
   }
 
   void add_hooks(const std::vector<std::string>& commands,
@@ -234,16 +226,6 @@ class StepListBuilder {
            .args = {{"command", expand_variables(commands[i], node)}},
            .gate = {}});
     }
-  }
-
-  void add_soak() {
-    const auto soak = plan_.policy.canary.soak.value_or(base::nanoseconds{});
-    if (soak <= base::nanoseconds{}) return;
-    add({.id = "cluster/soak",
-         .action = "soak",
-         .node = "",
-         .args = {{"for", base::format_duration(soak)}},
-         .gate = {}});
   }
 
   Step make_step(const StepTemplate& from, const std::string& node) const {

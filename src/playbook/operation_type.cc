@@ -21,7 +21,7 @@ const std::vector<OperationType>& operation_types() {
        .name = kReload,
        .noun = "config change",
        .heading = "reload",
-       .checks = Occasion::before_reload,
+       .checks = CheckPhase::before_reload,
        .is_rolling = true,
        .ends_on_failure = true,
        .applies_config_edits = true,
@@ -30,18 +30,18 @@ const std::vector<OperationType>& operation_types() {
        .name = kRepair,
        .noun = "repair",
        .heading = "repair",
-       .checks = Occasion::before_repair,
+       .checks = CheckPhase::before_repair,
        .restores_messages = true},
       {.kind = OperationKind::replace,
        .name = kReplace,
        .noun = "replacement",
        .heading = "replacement",
-       .checks = Occasion::before_replacement},
-      {.kind = OperationKind::cure,
-       .name = "cure",
+       .checks = CheckPhase::before_replacement},
+      {.kind = OperationKind::recovery_restart,
+       .name = "recovery-restart",
        .noun = "restart",
        .heading = "restart",
-       .checks = Occasion::before_cure,
+       .checks = CheckPhase::before_recovery_restart,
        .restarts_faulty_server = true},
   };
   return table;
@@ -74,10 +74,10 @@ base::Result<OperationKind> parse_operation(const std::string& name) {
   return row->kind;
 }
 
-Occasion occasion_of(const Steps& steps) {
+CheckPhase check_phase_of(const Steps& steps) {
   const auto& operation = operation_of(steps);
   return has_effect(steps, Effect::restarts_server) && !operation.restarts_faulty_server
-             ? Occasion::before_run
+             ? CheckPhase::before_run
              : operation.checks;
 }
 

@@ -7,22 +7,22 @@
 #include <set>
 #include <string>
 
-// Static properties of each operation: rolling change, reload, repair, replacement and cure. Checks, the
+// Static properties of each operation: rolling change, reload, repair, replacement and recovery restart. Checks, the
 // runner and the output code read these properties instead of branching on the kind of operation.
-// The operations themselves implement the interface in upgrade/operations/operation.h. No I/O.
+// The operations themselves implement the interface in commands/operations/operation.h. No I/O.
 namespace playbook {
 
 // The points at which preflight checks can run. Each check in checks/check_table.cc lists the
 // points at which it applies.
-enum class Occasion {
-  before_run,          // `check`, `upgrade`, `restart` and `rehearse`
-  before_path,         // for each later hop of a multi-hop upgrade
-  before_node,         // just before each node is changed, possibly days into the run
-  before_rollback,     // `rollback`
-  before_reload,       // `reload` without restarts
-  before_repair,       // `repair`
-  before_replacement,  // `replace`
-  before_cure,         // `restart`, for a faulty server that it takes first
+enum class CheckPhase {
+  before_run,               // `check`, `upgrade`, `restart` and `rehearse`
+  before_path,              // for each later hop of a multi-hop upgrade
+  before_node,              // just before each node is changed, possibly days into the run
+  before_rollback,          // `rollback`
+  before_reload,            // `reload` without restarts
+  before_repair,            // `repair`
+  before_replacement,       // `replace`
+  before_recovery_restart,  // `restart`, for a faulty server that it takes first
 };
 
 struct OperationType {
@@ -30,7 +30,7 @@ struct OperationType {
   std::string name;          // as recorded in the journal
   std::string noun;          // used in messages, such as "replacement"
   std::string heading = {};  // progress display title; empty: the target version
-  Occasion checks = Occasion::before_run;
+  CheckPhase checks = CheckPhase::before_run;
   // Whether servers are processed one at a time and must all end up on the plan's version. If
   // false, the servers may run any mix of versions.
   bool is_rolling = false;
@@ -58,7 +58,7 @@ base::Result<OperationKind> parse_operation(const std::string& name);
 
 // Returns which set of preflight checks applies to `steps`. If any step restarts a healthy server,
 // the full set for a rolling change applies.
-Occasion occasion_of(const Steps& steps);
+CheckPhase check_phase_of(const Steps& steps);
 
 // Returns a message that tells the operator how far a stopped reload or replacement got, given the
 // completed step IDs and the pending undo actions. Returns nullopt for all other operations.

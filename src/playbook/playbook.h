@@ -11,11 +11,16 @@
 // Playbooks are loaded from YAML files by playbook_reader.h.
 namespace playbook {
 
+// Names of built-in playbooks that commands select.
+inline constexpr const char* kUpgrade = "upgrade";
+inline constexpr const char* kRestart = "restart";
+
 // Names of well-known actions. Every playbook runs kPreflight before its first change and kVerify
 // after its last change.
 inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kAnalyzeCanary = "analyze-canary";
+inline constexpr const char* kWait = "wait";
 
 // Values for a step's `when` key that restrict the step to JetStream clusters and to StatefulSet
 // Pods, respectively.
@@ -88,8 +93,7 @@ struct Playbook {
   std::vector<std::string> order;
   ReleaseChange release = ReleaseChange::any;
   std::vector<Phase> phases;
-  std::vector<StepTemplate> canary = {};  // after the canary nodes, before the next node
-  std::vector<StepTemplate> recover;      // for the node whose step failed
+  std::vector<StepTemplate> recover;  // for the node whose step failed
   // The health gates that steps can refer to, keyed by name. If a gate does not set stable_for or
   // timeout, the value comes from the plan's policy.gates.
   std::map<std::string, Gate> gates;

@@ -68,12 +68,15 @@ enum class Position { cluster, each_node, recover };
 
 class Reader {
  public:
-  explicit Reader(const Words& conditions) : conditions_(conditions) {}
+  explicit Reader(const Words& conditions) : conditions_(conditions) {
+    base::Problems ignored;  // a test verifies these gates
+    read_gates(
+        base::Yaml::read("playbooks/common/gates.yaml", std::string(common_gates()), ignored));
+  }
+
+  const Gate& gate(const std::string& name) const { return playbook_.gates.at(name); }
 
   Playbook read(const base::Yaml& yaml) {
-    base::Problems none;  // a test verifies these gates
-    read_gates(base::Yaml::read("playbooks/common/gates.yaml", std::string(common_gates()), none));
-
     base::YamlMap map(yaml);
     expect_constant(map.required("apiVersion"), "natsctl/v1");
     expect_constant(map.required("kind"), "Playbook");
@@ -83,7 +86,6 @@ class Reader {
     if (const auto release = map.optional("release_change")) read_release(release);
     if (const auto gates = map.optional("gates")) read_gates(gates);
     if (const auto steps = map.required("steps")) read_steps(steps);
-    read_list(map.optional("canary"), Position::cluster, playbook_.canary);
     read_list(map.optional("recover"), Position::recover, playbook_.recover);
     map.finish();
 
@@ -263,6 +265,10 @@ const Words& order_words() {
       {"plan-order", "the order in the plan, which is also the final tiebreaker"},
   };
   return words;
+}
+
+Gate common_gate(const std::string& name, base::nanoseconds stable_for, base::nanoseconds timeout) {
+  return {name, Reader({}).gate(name).conditions, stable_for, timeout};
 }
 
 std::optional<Playbook> parse_playbook(const std::string& file,

@@ -25,6 +25,9 @@ const std::vector<BuiltInPlaybook>& built_in_playbooks();
 // playbooks.
 std::string_view common_gates();
 
+// Returns one of those gates with the given durations, for a step outside a playbook.
+Gate common_gate(const std::string& name, base::nanoseconds stable_for, base::nanoseconds timeout);
+
 // Loads a built-in playbook by name, or a playbook file by absolute path. On failure, returns
 // nullopt and appends all errors to `problems`.
 std::optional<Playbook> load_playbook(const std::string& name_or_file,

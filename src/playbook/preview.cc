@@ -29,54 +29,48 @@ std::string explain_last_node(const Steps& steps, const plan::ClusterView& view)
   return node_order.back() + " is upgraded last: it is the JetStream meta leader";
 }
 
-}  // namespace
-
-Preview make_preview(const plan::Plan& plan,
-                     const Playbook& playbook,
-                     const plan::ClusterView& view) {
-  Preview result;
+// Compiles the steps with the temporary node in the role that suits the cluster.
+Steps compile_with_temp_node(const plan::Plan& plan,
+                             const Playbook& playbook,
+                             const plan::ClusterView& view) {
   const auto* temp_step = find_temp_step(playbook);
   // Host maintenance would also take down the temporary node, so it must not take clients.
   const bool may_take_clients =
       temp_step && !temp_step->args.contains(kOnlyFor) && !maintains(playbook);
   const bool access_only = temp_step && only_gives_access(plan, view, may_take_clients);
-  result.steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
-  result.last = explain_last_node(result.steps, view);
-  result.chosen = forecast(plan, result.steps, view);
+  auto steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
 
-  if (!temp_step || (!may_take_clients && !access_only)) return result;
+  if (!may_take_clients && !access_only) return steps;
   if (!plan.temp_node) {
-    result.steps.temp_node = "no temporary node in the plan";
-    return result;
+    steps.temp_node = "no temporary node in the plan";
+    return steps;
   }
-  const bool all_done =
-      !view.left_over.has_added_replicas &&
-      result.steps.skipped.size() == plan.nodes.size() + plan.excluded_servers.size();
-  if (temp_step->when == kWhenRestart && !has_effect(result.steps, Effect::adds_server))
-    return result;
+  if (temp_step->when == kWhenRestart && !has_effect(steps, Effect::adds_server)) return steps;
+  const bool all_done = !view.left_over.has_added_replicas &&
+                        steps.skipped.size() == plan.nodes.size() + plan.excluded_servers.size();
   if (access_only && !all_done) {
-    result.steps.temp_node = plan.temp_node->node.name +
-                             " serves no clients; it gives natsctl access to the system account";
-    return result;
+    steps.temp_node = plan.temp_node->node.name +
+                      " serves no clients; it gives natsctl access to the system account";
+    return steps;
   }
 
-  if (!may_take_clients) return result;
-  auto with = compile(
-      plan, playbook, view, is_needed_for_balance(plan, view) ? Temp::with_access : Temp::with);
-  auto with_temp = forecast(plan, with, view);
+  if (!may_take_clients) return steps;
   const auto choice =
       all_done ? choose_temp_node_without_upgrades(plan, view) : choose_temp_node(plan, view);
-  if (!all_done) {
-    result.with_temp = with_temp;
-    result.without_temp = result.chosen;
-  }
+  if (choice.use)
+    steps = compile(
+        plan, playbook, view, is_needed_for_balance(plan, view) ? Temp::with_access : Temp::with);
+  steps.temp_node = choice.reason;
+  return steps;
+}
 
-  if (choice.use) {
-    result.steps = std::move(with);
-    result.chosen = std::move(with_temp);
-  }
-  result.steps.temp_node = choice.reason;
-  return result;
+}  // namespace
+
+Preview make_preview(const plan::Plan& plan,
+                     const Playbook& playbook,
+                     const plan::ClusterView& view) {
+  const auto steps = compile_with_temp_node(plan, playbook, view);
+  return {steps, explain_last_node(steps, view), forecast(plan, steps, view)};
 }
 
 }  // namespace playbook

@@ -7,19 +7,13 @@
 #include "playbook/playbook.h"
 #include "playbook/step.h"
 
-#include <optional>
-
 namespace playbook {
 
-// The data shown by `natsctl upgrade --dry-run`: the steps, their estimated durations and their
-// impact on clients. If the temporary node is optional, estimates are given both with and without
-// it.
+// The data shown by `natsctl upgrade --dry-run`: the steps and their estimated durations.
 struct Preview {
   Steps steps;
   std::string last;  // why the final server is ordered last; may be empty
-  Forecast chosen;
-  std::optional<Forecast> with_temp;
-  std::optional<Forecast> without_temp;
+  Forecast forecast;
 };
 
 Preview make_preview(const plan::Plan& plan,

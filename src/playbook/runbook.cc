@@ -7,8 +7,8 @@
 #include "base/printable.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "playbook/render.h"
 #include "playbook/script_merger.h"
-#include "playbook/table.h"
 
 #include <algorithm>
 #include <chrono>
@@ -69,8 +69,8 @@ std::string describe_duration(const RunbookInput& input) {
   const auto& steps = input.preview.steps.list;
   const auto drains =
       std::ranges::count_if(steps, [](const Step& step) { return step.type().restarts_member(); });
-  auto text =
-      fmt::format("About {} with `natsctl upgrade`.", format_estimate(input.preview.chosen.total));
+  auto text = fmt::format("About {} with `natsctl upgrade`.",
+                          format_estimate(input.preview.forecast.total));
   if (drains == 0) return text;
   return text + fmt::format(
                     " For a manual upgrade, allow up to {} more, because each server takes up to "
@@ -336,11 +336,11 @@ std::vector<Part> split_into_parts(const RunbookInput& input) {
   return parts;
 }
 
-// Returns the steps of one turn for the way back. As in `natsctl rollback`, the recovery steps replace
+// Returns the steps of one server in a rollback. As in `natsctl rollback`, the recovery steps replace
 // the change, and custom commands do not run. `last` is the server that is rolled back last.
-std::vector<Step> undo_turn(const std::vector<Step>& turn,
-                            const Steps& steps,
-                            const std::string& last) {
+std::vector<Step> rollback_steps_of_turn(const std::vector<Step>& turn,
+                                         const Steps& steps,
+                                         const std::string& last) {
   std::vector<Step> undo;
   for (auto step : turn) {
     const auto& type = step.type();
@@ -351,7 +351,7 @@ std::vector<Step> undo_turn(const std::vector<Step>& turn,
     } else if (step.action == "lead-work-queues") {
       undo.emplace_back(std::move(step)).node = last;
     } else if (type.concerns_temp_node() || type.changes_replicas() || step.action == kVerify ||
-               (step.action == "wait" && step.is_of_member())) {
+               (step.action == kWait && step.is_of_member())) {
       undo.push_back(std::move(step));
     }
   }
@@ -378,7 +378,8 @@ std::vector<Part> rollback_parts(const std::vector<Part>& upgrade, const Steps& 
                                          "Repeat these steps for each server that you have "
                                          "changed. Before each pass, select the server: {}."});
     for (auto turn = turns.rbegin(); turn != turns.rend(); ++turn)
-      part.turns.emplace_back(turn->first, undo_turn(turn->second, steps, members.front()));
+      part.turns.emplace_back(turn->first,
+                              rollback_steps_of_turn(turn->second, steps, members.front()));
   }
   return parts;
 }

@@ -84,7 +84,6 @@ Json playbook_schema(const Words& conditions) {
         Json::object({{"type", "object"}, {"additionalProperties", gate_schema(conditions)}})},
        {"steps",
         array_schema(Json::object({{"anyOf", Json::Array{step_ref, each_node_schema()}}}))},
-       {"canary", array_schema(step_ref)},
        {"recover", array_schema(step_ref)}});
 
   return Json::object(

@@ -63,7 +63,7 @@ struct Skipped {
 };
 
 // The operation that the operator requested; see operation_type.h.
-enum class OperationKind { rolling_change, reload, repair, replace, cure };
+enum class OperationKind { rolling_change, reload, repair, replace, recovery_restart };
 
 // The complete set of steps for a run, as produced by compile(). Previews, runbooks, rehearsals and
 // reports are based on the same data.

@@ -3,7 +3,7 @@
 
 #include "plan/cluster_view.h"
 #include "plan/plan.h"
-#include "playbook/forecast.h"
+#include "playbook/drain_policy.h"
 #include "playbook/playbook.h"
 
 #include <string>

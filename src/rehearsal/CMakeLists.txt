@@ -1,2 +1,2 @@
-module(rehearsal DEPENDS base nats rules plan playbook net platform cluster probe release config gates checks actions output upgrade
+module(rehearsal DEPENDS base nats rules plan playbook net platform cluster probe release config gates checks actions output commands
        NO_UNITY jetstream_load.cc)

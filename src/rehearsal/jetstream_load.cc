@@ -9,6 +9,7 @@
 #include "cluster/restart_risks.h"
 #include "gates/gate_waiter.h"
 #include "net/nats_connection.h"
+#include "playbook/playbook_reader.h"
 #include "rehearsal/load_writes.h"
 #include "rehearsal/stream_ledger.h"
 #include "rules/changes.h"
@@ -100,7 +101,7 @@ struct Stream {
   std::string rejected = {};                           // the latest rejection reason
   std::map<std::uint64_t, PendingWrite> pending = {};  // by number
   std::optional<std::uint64_t> to_repeat = {};  // the number of a message that was just stored
-  std::uint64_t rightly_rejected = 0;
+  std::uint64_t expected_rejections = 0;
   std::vector<std::uint64_t> wrongly_stored = {};          // sequences
   std::map<std::uint64_t, base::WallTime> expiring = {};   // expiry time, by sequence
   std::map<std::uint64_t, base::WallTime> scheduled = {};  // due time, by message number
@@ -163,7 +164,7 @@ bool is_loss_accepted(const plan::Plan& plan,
       stream.config["storage"].text() == "memory" || consumer["mem_storage"].boolean();
   const bool is_single =
       stream.config["num_replicas"].integer(1) == 1 || consumer["num_replicas"].integer() == 1;
-  return in_memory && is_single && plan.policy.accept.covers(cluster::kStreamLost.id, path) &&
+  return in_memory && is_single && plan.policy.accept.covers(cluster::kMemoryOnlyData.id, path) &&
          !(policy.keep_online && in(*policy.keep_online));
 }
 
@@ -252,7 +253,7 @@ struct JetStreamLoad::State {
     if (is_stored(*answer) && !(*answer)["duplicate"].boolean()) {
       stream.wrongly_stored.push_back(as_count((*answer)["seq"]));
     } else {
-      ++stream.rightly_rejected;
+      ++stream.expected_rejections;
     }
   }
 
@@ -811,17 +812,12 @@ bool have_copies_acknowledged(const cluster::Snapshot& now) {
 std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                            cluster::Poller& poller,
                                            const std::stop_token& stop) {
-  const playbook::Step step{.id = "sandbox/data",
-                            .action = {},
-                            .node = {},
-                            .args = {},
-                            .gate = playbook::Gate{.name = "data-settled",
-                                                   .conditions = {"raft-groups-have-leader",
-                                                                  "replicas-complete",
-                                                                  "replicas-current",
-                                                                  "sources-followed"},
-                                                   .stable_for = {},
-                                                   .timeout = kCatchUpTimeout}};
+  const playbook::Step step{
+      .id = "sandbox/data",
+      .action = {},
+      .node = {},
+      .args = {},
+      .gate = playbook::common_gate("streams-replicated", {}, kCatchUpTimeout)};
 
   const cluster::Baseline nothing;
   base::Clock* const clock = &base::current_clock();
@@ -883,7 +879,7 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
 
 void JetStreamLoad::avoid(const findings::Acceptances& risks) {
   const std::lock_guard lock(state_->mutex);
-  state_->sends_conflicts = !risks.covers("skip-releases");
+  state_->sends_conflicts = !risks.covers("series-skipped");
   state_->sends_duplicates = state_->sends_conflicts && !risks.covers("duplicate-messages");
 }
 
@@ -927,7 +923,7 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
     report.consumers += stream.model.consumers.size();
     if (stream.is_publishable()) report.messages += stream.ledger.stored_count();
     report.acknowledgments += stream.ledger.confirmed_count();
-    report.rejected_writes += stream.rightly_rejected;
+    report.rejected_writes += stream.expected_rejections;
   }
 
   const std::lock_guard lock(state.mutex);

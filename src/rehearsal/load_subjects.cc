@@ -14,7 +14,7 @@ namespace {
 
 using base::Json;
 
-constexpr std::uint64_t kVariety = 100;
+constexpr std::uint64_t kSubjectCount = 100;
 
 Json without_keys(const Json& config, std::initializer_list<std::string_view> keys) {
   auto kept = Json::object();
@@ -86,7 +86,7 @@ LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::str
   // Reuse subjects only if that does not remove earlier messages.
   if (stream_config["max_msgs_per_subject"].integer() <= 0 &&
       !stream_config["allow_msg_schedules"].boolean())
-    variety_ = kVariety;
+    variety_ = kSubjectCount;
   is_transformed_ = stream_config["subject_transform"].is_object();
   for (const auto& filter : filters) {
     const auto covers = [&](const auto& pattern) { return nats::covers_subject(pattern, filter); };

@@ -5,12 +5,13 @@
 #include "base/text.h"
 #include "base/without_repeats.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/session.h"
 #include "config/temp_node_config.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
+#include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 #include "run/exit_code.h"
-#include "upgrade/session.h"
 
 #include <algorithm>
 #include <map>
@@ -124,15 +125,7 @@ const plan::Node* find_node_without_route(const plan::Plan& plan,
 Result<void> wait_for_mesh(LocalCluster& cluster) {
   constexpr std::size_t kMaxRestarts = 3;  // the problem can recur after a restart
   playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
-  step.gate = playbook::Gate{.name = "cluster-up",
-                             .conditions = {"full-mesh",
-                                            "route-pools-complete",
-                                            "healthz-ok",
-                                            "gateways-connected",
-                                            "meta-leader-agreed",
-                                            "meta-peers-current"},
-                             .stable_for = {},
-                             .timeout = kMeshTimeout};
+  step.gate = playbook::common_gate("cluster-up", {}, kMeshTimeout);
 
   const cluster::Baseline no_baseline;
   gates::GateRequest request{
@@ -184,7 +177,7 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
   return executor->forget();
 }
 
-int run_locked(upgrade::Session& session, Result<void> (*operation)(LocalCluster&)) {
+int run_locked(commands::Session& session, Result<void> (*operation)(LocalCluster&)) {
   const auto lock = session.settings.store().lock({.description = "natsctl up or down", .run = ""});
   if (!lock) return output::fail(session.settings.output, run::Reason::locked, lock.error().what);
   LocalCluster cluster{.plan = session.plan,
@@ -233,18 +226,18 @@ Result<void> down(LocalCluster& cluster) {
   return Error(ErrorCode::refused, base::join(errors, "; "));
 }
 
-int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
+int start_local_cluster(const commands::Settings& settings, const std::string& plan_file) {
   const auto session =
-      upgrade::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
+      commands::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
           .session;
   if (!session) return run::kUsageError;
   return session->complete_releases() ? run_locked(*session, up) : run::kRefused;
 }
 
-int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
-  const auto session = upgrade::open_session(settings,
-                                             {.locations = {std::filesystem::absolute(plan_file)}},
-                                             upgrade::Needs::monitoring)
+int stop_local_cluster(const commands::Settings& settings, const std::string& plan_file) {
+  const auto session = commands::open_session(settings,
+                                              {.locations = {std::filesystem::absolute(plan_file)}},
+                                              commands::Needs::monitoring)
                            .session;
   return session ? run_locked(*session, down) : run::kUsageError;
 }

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "cluster/io/poller.h"
+#include "commands/settings.h"
 #include "platform/executor.h"
-#include "upgrade/settings.h"
 
 #include <functional>
 #include <map>
@@ -39,7 +39,7 @@ base::Result<void> down(LocalCluster& cluster);
 
 // Entry points for `natsctl up` and `natsctl down`. They read the plan, call up() or down() under
 // the state lock, print progress, and return the exit code.
-int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
-int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
+int start_local_cluster(const commands::Settings& settings, const std::string& plan_file);
+int stop_local_cluster(const commands::Settings& settings, const std::string& plan_file);
 
 }  // namespace rehearsal

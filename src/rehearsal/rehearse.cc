@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/execute_run.h"
 #include "findings/not_checked.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -15,7 +16,6 @@
 #include "rehearsal/config_validation.h"
 #include "rehearsal/snapshot_checks.h"
 #include "run/exit_code.h"
-#include "upgrade/execute_run.h"
 
 #include <algorithm>
 #include <csignal>
@@ -53,12 +53,12 @@ const findings::Kind kConfigNotRehearsed(
          "already contain the change. Reloading them therefore tests nothing. To rehearse a "
          "change before you install it, pass the new files with --config."});
 
-upgrade::NewRun make_run(const plan::Plan& after,
-                         const playbook::Playbook& playbook,
-                         const playbook::Preview& preview,
-                         findings::Findings omissions) {
+commands::NewRun make_run(const plan::Plan& after,
+                          const playbook::Playbook& playbook,
+                          const playbook::Preview& preview,
+                          findings::Findings omissions) {
   return {.steps = preview.steps,
-          .forecast = preview.chosen,
+          .forecast = preview.forecast,
           .playbook = playbook.name,
           .command = "rehearse",
           .verified = fmt::format("every sandbox server is running {}", after.release.version),
@@ -77,7 +77,7 @@ struct Model {
 
 // The result of a rehearsal.
 struct Verdict {
-  upgrade::RunSummary run;
+  commands::RunSummary run;
   findings::Findings findings = {};       // in addition to those of the run
   std::string verified = {};              // the result of comparing the streams, if they are intact
   std::string damage = {};                // the first difference, if they are not
@@ -120,13 +120,13 @@ int report_start_failure(const Options& options, const plan::Plan& plan, const b
   if (const int exit_code = output::fail_if_interrupted(output::Output::text)) return exit_code;
   output::print_error(
       output::with_reason("not rehearsed: " + error.what, run::Reason::not_rehearsed));
-  const upgrade::RunSummary failed{.reason = run::Reason::not_rehearsed};
+  const commands::RunSummary failed{.reason = run::Reason::not_rehearsed};
   return write_reports(
       options, plan.cluster, {.run = failed, .findings = {kSandboxFailed.at({}, error.what)}});
 }
 
 // Compares the data after the upgrade, and adjusts the exit code.
-void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdict) {
+void compare_data(commands::Session& session, JetStreamLoad& load, Verdict& verdict) {
   if (!run::fold(verdict.run.events).scaled.empty() && verdict.run.reason != run::Reason::succeeded)
     load.allow_additional_replicas();
   const auto data = load.finish(*session.poller, session.settings.graceful());
@@ -197,35 +197,35 @@ bool changes_version(const plan::Plan& plan, const ClusterSnapshot& cluster) {
 }
 
 // Applies the changed configs to the sandbox as `natsctl reload --config` would, including its checks.
-Verdict run_reload(const upgrade::Session& sandbox_session,
+Verdict run_reload(const commands::Session& sandbox_session,
                    const Sandbox& sandbox,
                    const findings::Findings& omissions,
-                   upgrade::RunOptions run_options) {
+                   commands::RunOptions run_options) {
   auto session = sandbox_session.with(
-      upgrade::with_release(sandbox_session.plan, sandbox.before.begin()->second));
+      commands::with_release(sandbox_session.plan, sandbox.before.begin()->second));
   session.plan.policy.playbook = playbook::kReload;
   session.source.files.path = sandbox.next_configs;
-  const auto playbook = upgrade::load_playbook(session);
+  const auto playbook = commands::load_playbook(session);
   if (!playbook) return {};
 
-  const auto review = upgrade::review_cluster(session, *playbook);
+  const auto review = commands::review_cluster(session, *playbook);
   if (auto open = findings::blocking(review.findings, session.plan.policy.accept); !open.empty())
     return {.run = {.reason = run::Reason::findings}, .findings = std::move(open)};
   session.plan = review.plan;
   auto new_run = make_run(session.plan, *playbook, review.preview, omissions);
   new_run.verified = "every sandbox server has loaded the new config";
   run_options.is_checked = true;
-  return {.run = upgrade::execute_run(session, new_run, run_options)};
+  return {.run = commands::execute_run(session, new_run, run_options)};
 }
 
 // Upgrades the sandbox to each release of the path. Returns the last run.
-upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
-                                     const Model& model,
-                                     const findings::Findings& omissions,
-                                     upgrade::RunOptions run_options) {
-  upgrade::RunSummary last;
+commands::RunSummary run_upgrade_path(commands::Session& session,
+                                      const Model& model,
+                                      const findings::Findings& omissions,
+                                      commands::RunOptions run_options) {
+  commands::RunSummary last;
   for (const auto& release : model.releases.path) {
-    session.plan = upgrade::with_release(session.plan, release);
+    session.plan = commands::with_release(session.plan, release);
     auto view = session.view();
     cluster::allow_short_outages(view, model.short_outages, session.plan, session.poller->cached());
     const auto preview = playbook::make_preview(session.plan, model.playbook, view);
@@ -234,7 +234,7 @@ upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
     } else if (session.settings.output == output::Output::text && session.settings.verbose) {
       output::print(playbook::to_text(session.plan, preview));
     }
-    last = upgrade::execute_run(
+    last = commands::execute_run(
         session, make_run(session.plan, model.playbook, preview, omissions), run_options);
     if (last.reason != run::Reason::succeeded) break;
     if (last.time_left) run_options.deadline = base::format_duration(*last.time_left);
@@ -243,11 +243,11 @@ upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
 }
 
 // Makes the changes to the sandbox: first the reload, if there is one, and then the upgrade.
-Verdict change_sandbox(upgrade::Session& session,
+Verdict change_sandbox(commands::Session& session,
                        const Model& model,
                        const Sandbox& sandbox,
                        const std::vector<std::string>& omitted,
-                       upgrade::RunOptions run_options) {
+                       commands::RunOptions run_options) {
   findings::Findings omissions;
   for (const auto& part : omitted)
     omissions.push_back(
@@ -267,7 +267,7 @@ Verdict change_sandbox(upgrade::Session& session,
 }
 
 // Runs the rehearsal. Returns an error if the sandbox fails to start.
-base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
+base::Result<Verdict> rehearse_in_sandbox(const commands::Settings& settings,
                                           const Options& options,
                                           const Model& model,
                                           Progress progress) {
@@ -293,13 +293,13 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
   const auto& plan = running.sandbox.plan;
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
-  upgrade::Session session(in_sandbox, plan);
+  commands::Session session(in_sandbox, plan);
   auto omitted = omitted_parts(model, running.sandbox);
   omitted.insert(omitted.end(), validation.untested.begin(), validation.untested.end());
   if (!options.snapshot.empty())
     omitted.emplace_back("the preflight checks that need the real cluster");
 
-  upgrade::RunOptions run_options;
+  commands::RunOptions run_options;
   run_options.is_quiet = progress == Progress::few_lines;
   run_options.deadline = options.deadline;
   run_options.html = options.html;
@@ -316,25 +316,26 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
 
 // The plan, its cluster and the access to it, or the exit code if the rehearsal must not start.
 struct Input {
-  std::unique_ptr<upgrade::Session> session = {};  // nullptr with a snapshot
+  std::unique_ptr<commands::Session> session = {};  // nullptr with a snapshot
   plan::Plan plan = {};
   playbook::Playbook playbook = {};
   std::vector<plan::Release> path = {};
   ClusterSnapshot cluster = {};
   plan::ShortOutages short_outages = {};
   int failed = run::kSuccess;
+  bool has_target = true;  // see commands::LoadedPlan
 };
 
 // Reports the findings of the preflight checks if they prevent the upgrade.
-int report_findings(const upgrade::Settings& settings,
+int report_findings(const commands::Settings& settings,
                     const Options& options,
                     const plan::Plan& plan,
                     const findings::Findings& found) {
   const auto blocking = findings::blocking(found, plan.policy.accept);
   if (blocking.empty()) return run::kSuccess;
 
-  upgrade::print_verdict(settings, found, plan.policy.accept);
-  const upgrade::RunSummary rejected{.reason = run::Reason::findings};
+  commands::print_verdict(settings, found, plan.policy.accept);
+  const commands::RunSummary rejected{.reason = run::Reason::findings};
   return write_reports(options, plan.cluster, {.run = rejected, .findings = blocking});
 }
 
@@ -356,7 +357,7 @@ int read_next_configs(const Options& options, Input& input) {
 
 // Chooses the path and runs the checks that need only `input.cluster`. Returns the exit code. A
 // config change is checked later, on the sandbox.
-int review_snapshot(const upgrade::Settings& settings, const Options& options, Input& input) {
+int review_snapshot(const commands::Settings& settings, const Options& options, Input& input) {
   if (const int exit_code = read_next_configs(options, input)) return exit_code;
   input.path = {input.plan.release};
   if (!options.config.empty() && !changes_version(input.plan, input.cluster)) return run::kSuccess;
@@ -368,7 +369,7 @@ int review_snapshot(const upgrade::Settings& settings, const Options& options, I
   findings::append(
       findings,
       check_snapshot(
-          upgrade::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
+          commands::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
 
   if (const int exit_code = report_findings(settings, options, input.plan, findings))
     return exit_code;
@@ -376,20 +377,21 @@ int review_snapshot(const upgrade::Settings& settings, const Options& options, I
   return run::kSuccess;
 }
 
-Input read_running_cluster(const upgrade::Settings& settings, const Options& options) {
-  auto opened = upgrade::open_session(settings, options.source);
+Input read_running_cluster(const commands::Settings& settings, const Options& options) {
+  auto opened = commands::open_session(settings, options.source);
   if (!opened.session) return {.failed = opened.exit_code};
   Input input{.session = std::move(opened.session), .failed = run::kUsageError};
   auto& session = *input.session;
   input.plan = session.plan;
+  input.has_target = session.has_target;
 
-  auto playbook = upgrade::load_playbook(session.plan);
+  auto playbook = commands::load_playbook(session.plan);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
 
   // The live checks would test the configs that --config replaces.
   if (options.config.empty()) {
-    const auto review = upgrade::review_cluster(session, input.playbook);
+    const auto review = commands::review_cluster(session, input.playbook);
     input.path = review.path.releases;
     input.short_outages = review.preview.steps.short_outages;
     input.failed = output::fail_if_interrupted(settings.output);
@@ -408,7 +410,7 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
 
 // Loads the plan and snapshot. Does not check the files that the plan references, since they may
 // exist only on the host that runs the upgrade.
-Input read_recorded_cluster(const upgrade::Settings& settings, const Options& options) {
+Input read_recorded_cluster(const commands::Settings& settings, const Options& options) {
   Input input{.failed = run::kUsageError};
   if (!options.source.is_file()) {
     output::print_error("--snapshot requires the plan file that the snapshot was taken with");
@@ -420,9 +422,11 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   auto source = options.source;
   source.recorded = cluster->plan.value_or(plan::Plan());
   source.recorded->file = std::filesystem::absolute(source.locations.front());
-  auto plan = upgrade::load_plan(settings, source, upgrade::NamedFiles::unchecked).plan;
+  auto loaded = commands::load_plan(settings, source, commands::NamedFiles::unchecked);
+  auto& plan = loaded.plan;
   if (!plan) return input;
-  auto playbook = upgrade::load_playbook(*plan);
+  input.has_target = loaded.has_target;
+  auto playbook = commands::load_playbook(*plan);
   if (!playbook) return input;
 
   if (plan->release.version.empty() || playbook->release == playbook::ReleaseChange::none)
@@ -438,10 +442,10 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   return input;
 }
 
-int prepare_and_rehearse(const upgrade::Settings& settings, const Options& options) {
+int prepare_and_rehearse(const commands::Settings& settings, const Options& options) {
   // In `natsctl rehearse | tee`, Ctrl-C also stops tee. Ignore SIGPIPE to still remove the sandbox.
   std::signal(SIGPIPE, SIG_IGN);
-  if (!options.deadline.empty() && !upgrade::duration_option("--deadline", options.deadline))
+  if (!options.deadline.empty() && !commands::duration_option("--deadline", options.deadline))
     return run::kUsageError;
 
   auto input = options.snapshot.empty() ? read_running_cluster(settings, options)
@@ -449,8 +453,8 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   if (input.failed != run::kSuccess) return input.failed;
 
   // A plan without a version falls back to a restart, which must not pass for an upgrade.
-  const bool is_fallback = options.source.playbook.empty() && input.playbook.name == "restart";
-  const bool needs_target = is_fallback || input.playbook.release != playbook::ReleaseChange::none;
+  const bool needs_target =
+      !input.has_target || input.playbook.release != playbook::ReleaseChange::none;
   if (options.config.empty() && needs_target && !changes_version(input.plan, input.cluster)) {
     const auto what = "every server already runs " + input.plan.release.version +
                       "; pass --to VERSION, --config FILE or --playbook restart";
@@ -465,7 +469,7 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                                       input.cluster,
                                       {.given = options.from_binary,
                                        .executors = input.session ? input.session->executors : none,
-                                       .download = upgrade::download_options(),
+                                       .download = commands::download_options(),
                                        .directory = (*binaries)->path()});
   if (!releases) return report_start_failure(options, input.plan, releases.error());
   if (const int exit_code = report_findings(settings, options, input.plan, releases->risks))
@@ -486,9 +490,9 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   return write_reports(options, input.plan.cluster, *verdict);
 }
 
-base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
+base::Result<Verdict> rehearse_hops(const commands::Session& session,
                                     const playbook::Playbook& playbook,
-                                    const upgrade::Review& review) {
+                                    const commands::Review& review) {
   std::signal(SIGPIPE, SIG_IGN);
   output::print_error("rehearsal: starting a copy of the cluster on this host");
   auto plan = review.plan;
@@ -501,12 +505,12 @@ base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
                                           cluster,
                                           {.given = {},
                                            .executors = session.executors,
-                                           .download = upgrade::download_options(),
+                                           .download = commands::download_options(),
                                            .directory = binaries->path()}));
   TRY(findings::refusal(releases.risks, plan.policy.accept));
 
   // The sandbox has binaries for this host, and no images.
-  plan = upgrade::with_release(session.plan, releases.path.front());
+  plan = commands::with_release(session.plan, releases.path.front());
   for (const auto& risk : findings::blocking(review.findings, plan.policy.accept))
     plan.policy.accept.add(risk.id);
 
@@ -524,20 +528,20 @@ std::string first_line_of(const std::string& text) {
   return base::shortened(text.substr(0, text.find('\n')), kMaxBytes);
 }
 
-upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
+commands::RehearsalResult not_rehearsed(const std::string& cause) {
   return {.text = fmt::format("The rehearsal could not run, so the upgrade is untested.\nCause: "
                               "{}\nRun `natsctl rehearse` for details. You may need to pass "
                               "--from-binary\nor set TMPDIR to a private directory.",
                               first_line_of(cause))};
 }
 
-upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review& review) {
+commands::RehearsalResult summarize(const Verdict& verdict, const commands::Review& review) {
   const auto state = run::fold(verdict.run.events);
   if (verdict.run.reason == run::Reason::succeeded) {
     return {.reason = run::Reason::succeeded,
             .text = fmt::format(
                 "The rehearsal passed: the copy was upgraded to {}.\n{}\nNot exercised: {}.",
-                base::join(upgrade::versions_of(review.path), ", then "),
+                base::join(commands::versions_of(review.path), ", then "),
                 verdict.verified.empty() ? "No messages were lost."
                                          : "No acked stream messages were lost or changed.",
                 base::first_few(verdict.omitted, 2))};
@@ -565,14 +569,14 @@ upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review
 
 }  // namespace
 
-upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
-                                         const playbook::Playbook& playbook,
-                                         const upgrade::Review& review) {
+commands::RehearsalResult rehearse_review(const commands::Session& session,
+                                          const playbook::Playbook& playbook,
+                                          const commands::Review& review) {
   const auto verdict = rehearse_hops(session, playbook, review);
   return verdict ? summarize(*verdict, review) : not_rehearsed(verdict.error().what);
 }
 
-int rehearse(const upgrade::Settings& settings, const Options& options) {
+int rehearse(const commands::Settings& settings, const Options& options) {
   const int code = prepare_and_rehearse(settings, options);
   // An interrupt makes the preparation fail. Report that as an interruption, not a refusal.
   const bool interrupted = code == run::kRefused && settings.graceful().stop_requested();

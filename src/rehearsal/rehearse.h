@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "commands/rehearsal_offer.h"
+#include "commands/settings.h"
 #include "rehearsal/running_sandbox.h"
-#include "upgrade/rehearsal_offer.h"
-#include "upgrade/settings.h"
 
 #include <cstdint>
 #include <string>
@@ -21,7 +21,7 @@ namespace rehearsal {
 // The command-line options of `natsctl rehearse`. An empty string means that the option was not
 // given.
 struct Options {
-  upgrade::PlanSource source;
+  commands::PlanSource source;
   std::string from_binary;  // binary of the currently running version
   std::string snapshot;     // snapshot file to use instead of the live cluster
   std::string config;       // changed configs, as for `natsctl reload --config`
@@ -36,13 +36,13 @@ struct Options {
 
 // Runs a rehearsal, prints its progress and result, and returns the exit code. Never modifies the
 // real cluster.
-int rehearse(const upgrade::Settings& settings, const Options& options);
+int rehearse(const commands::Settings& settings, const Options& options);
 
-// Runs the rehearsal offered at the `natsctl upgrade` prompt (see upgrade::Rehearse). The risks in
+// Runs the rehearsal offered at the `natsctl upgrade` prompt (see commands::Rehearse). The risks in
 // `review` are accepted automatically for the sandbox only. Running an untrusted binary on this
 // host still requires the operator's explicit acceptance.
-upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
-                                         const playbook::Playbook& playbook,
-                                         const upgrade::Review& review);
+commands::RehearsalResult rehearse_review(const commands::Session& session,
+                                          const playbook::Playbook& playbook,
+                                          const commands::Review& review);
 
 }  // namespace rehearsal

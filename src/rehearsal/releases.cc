@@ -21,8 +21,8 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-const findings::Kind kForeignBinary(
-    {.id = "foreign-binary",
+const findings::Kind kUntrustedBinary(
+    {.id = "untrusted-binary",
      .severity = findings::Severity::risk,
      .why = "Anyone who controls the server that the binary is copied from could access your local "
             "files and keys.",
@@ -112,20 +112,20 @@ Result<plan::Release> find_release(const plan::Plan& plan,
       sources);
   if (auto release = use(official)) return release;
 
-  findings::Findings ways;
+  findings::Findings failures;
   if (!official && official.error().code == ErrorCode::refused)
-    ways.push_back(release::download_failure(official.error()));
+    failures.push_back(release::download_failure(official.error()));
   for (const auto* node : nodes) {
     if (!sources.executors.contains(node->name)) continue;
     auto& executor = *sources.executors.at(node->name);
-    if (!plan.policy.accept.covers(kForeignBinary.id, node->name) &&
+    if (!plan.policy.accept.covers(kUntrustedBinary.id, node->name) &&
         !is_own_server(executor, *node)) {
-      ways.push_back(
-          kForeignBinary.at(node->name,
-                            fmt::format("Downloading {} failed, so the rehearsal would have to "
-                                        "copy this server's binary and run it locally.",
-                                        version),
-                            "Pass a trusted binary with --from-binary, or set release.mirror."));
+      failures.push_back(
+          kUntrustedBinary.at(node->name,
+                              fmt::format("Downloading {} failed, so the rehearsal would have to "
+                                          "copy this server's binary and run it locally.",
+                                          version),
+                              "Pass a trusted binary with --from-binary, or set release.mirror."));
     } else if (auto release = use(copy_binary(executor, *node, sources.directory))) {
       if (const auto& report = sources.download.on_progress)
         report(fmt::format("the download failed, so the rehearsal is using the binary from {}",
@@ -135,8 +135,8 @@ Result<plan::Release> find_release(const plan::Plan& plan,
   }
 
   TRY(base::check_canceled());
-  if (!ways.empty()) {
-    risks.push_back(ways.front());
+  if (!failures.empty()) {
+    risks.push_back(failures.front());
     return plan::Release();
   }
   return Error(ErrorCode::not_found,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/running_sandbox.h"
 
+#include "commands/session.h"
 #include "rehearsal/local_cluster.h"
-#include "upgrade/session.h"
 
 #include <sys/resource.h>
 
@@ -20,8 +20,8 @@ void raise_limit_of_open_files() {
 }
 
 base::Result<void> start_servers(const Sandbox& sandbox, const SandboxOptions& options) {
-  const upgrade::Settings no_options;
-  upgrade::Session session(no_options, sandbox.plan);
+  const commands::Settings no_options;
+  commands::Session session(no_options, sandbox.plan);
   LocalCluster cluster{.plan = session.plan,
                        .executors = session.executors,
                        .poller = *session.poller,

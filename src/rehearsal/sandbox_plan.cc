@@ -165,22 +165,23 @@ Result<void> set_up_credentials(const SandboxSource& source,
   const auto client_account = config.client_account();
   const auto system_account = config.system_account();
   // A token cannot be combined with the users that are added.
-  const bool needs_login = (plan.auth.empty() && !config.has_no_auth_user()) || config.has_token();
-  const bool needs_system_login = plan.system_auth && plan.system_auth->empty();
+  const bool needs_credentials =
+      (plan.auth.empty() && !config.has_no_auth_user()) || config.has_token();
+  const bool needs_system_credentials = plan.system_auth && plan.system_auth->empty();
 
   std::set<std::string> accounts;
   for (const auto& stream : source.cluster.streams)
     accounts.insert(stream.account);
-  if (needs_login) accounts.insert(client_account);
-  if (needs_system_login) accounts.insert(system_account);
+  if (needs_credentials) accounts.insert(client_account);
+  if (needs_system_credentials) accounts.insert(system_account);
 
   const auto tls = TRY(replace_certificates(servers, plan, directory));
   sandbox.credentials = TRY(has_operator ? replace_operator(servers, accounts, directory)
                                          : add_users(servers, accounts, directory));
   for (auto& [account, auth] : sandbox.credentials)
     std::tie(auth.ca, auth.cert, auth.key) = std::tie(tls.ca, tls.cert, tls.key);
-  if (needs_login) plan.auth = sandbox.credentials.at(client_account);
-  if (needs_system_login) plan.system_auth = sandbox.credentials.at(system_account);
+  if (needs_credentials) plan.auth = sandbox.credentials.at(client_account);
+  if (needs_system_credentials) plan.system_auth = sandbox.credentials.at(system_account);
   return {};
 }
 

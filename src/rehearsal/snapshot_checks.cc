@@ -51,7 +51,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
   cluster::allow_short_outages(view, find_short_outages(plan, snapshot, playbook), plan, now);
   const auto preview = playbook::make_preview(plan, playbook, view);
   platform::Executors none;
-  found = checks::run_checks({.occasion = checks::Occasion::before_run,
+  found = checks::run_checks({.phase = checks::CheckPhase::before_run,
                               .plan = plan,
                               .steps = preview.steps,
                               .release_change = playbook.release,
@@ -78,9 +78,9 @@ plan::ShortOutages find_short_outages(const plan::Plan& plan,
       plan, playbook::make_preview(plan, playbook, view).steps, view);
 }
 
-upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
-                                      const ClusterSnapshot& snapshot,
-                                      const playbook::Playbook& playbook) {
+commands::ReleasePath path_of_snapshot(const plan::Plan& plan,
+                                       const ClusterSnapshot& snapshot,
+                                       const playbook::Playbook& playbook) {
   if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
   config::ServerConfigs configs;
   for (const auto& node : plan.nodes) {
@@ -88,9 +88,9 @@ upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
       configs.emplace(node.name, recorded->next_config.value_or(recorded->config));
   }
   // Skip the per-release checks, since the sandbox obtains its own binaries.
-  return upgrade::choose_path(plan,
-                              checks::version_facts(plan, monitoring_of(snapshot), configs),
-                              [](const plan::Release&) { return findings::Findings(); });
+  return commands::choose_path(plan,
+                               checks::version_facts(plan, monitoring_of(snapshot), configs),
+                               [](const plan::Release&) { return findings::Findings(); });
 }
 
 }  // namespace rehearsal

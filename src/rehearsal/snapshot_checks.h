@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "commands/release_path.h"
 #include "findings/finding.h"
 #include "playbook/playbook.h"
 #include "rehearsal/cluster_snapshot.h"
-#include "upgrade/release_path.h"
 
 namespace rehearsal {
 
@@ -21,8 +21,8 @@ plan::ShortOutages find_short_outages(const plan::Plan& plan,
                                       const playbook::Playbook& playbook);
 
 // Returns the upgrade path for the cluster recorded in `snapshot`.
-upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
-                                      const ClusterSnapshot& snapshot,
-                                      const playbook::Playbook& playbook);
+commands::ReleasePath path_of_snapshot(const plan::Plan& plan,
+                                       const ClusterSnapshot& snapshot,
+                                       const playbook::Playbook& playbook);
 
 }  // namespace rehearsal

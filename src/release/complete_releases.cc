@@ -270,20 +270,20 @@ Result<void> stage(platform::Executor& executor,
 std::optional<plan::fs::path> find_staged(platform::Executor& executor,
                                           const plan::Release& release,
                                           const plan::Node& node) {
-  const auto program = executor.program(release.version);
-  if (!program) return std::nullopt;
-  if (platform::traits_of(node.executor).uses_images) return *program;
+  const auto binary = executor.binary_path(release.version);
+  if (!binary) return std::nullopt;
+  if (platform::traits_of(node.executor).uses_images) return *binary;
   if (!release.package.empty()) {
-    const auto package = executor.read_file(program->parent_path() / "package");
-    return package && *package == release.package + "\n" ? std::optional(*program) : std::nullopt;
+    const auto package = executor.read_file(binary->parent_path() / "package");
+    return package && *package == release.package + "\n" ? std::optional(*binary) : std::nullopt;
   }
-  if (release.sha256.empty() && release.binary.empty()) return *program;
+  if (release.sha256.empty() && release.binary.empty()) return *binary;
   const auto expected = release.sha256.empty() ? base::sha256_of_file(release.binary)
                                                : Result<std::string>(release.sha256);
-  const auto found = executor.run({{"sh", "-c", R"(sha256sum <"$0")", program->string()}});
+  const auto found = executor.run({{"sh", "-c", R"(sha256sum <"$0")", binary->string()}});
   if (!expected || !found || found->output.find(*expected) == std::string::npos)
     return std::nullopt;
-  return *program;
+  return *binary;
 }
 
 }  // namespace release

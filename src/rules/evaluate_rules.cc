@@ -106,7 +106,7 @@ std::string reported_id(const findings::Description& own,
   if (transition.direction == Direction::upgrade) {
     const bool is_mixed =
         rule.kind == Kind::mixed_mesh && running_releases(facts).contains(transition.to);
-    return is_mixed ? "mixed-releases" : own.id;
+    return is_mixed ? "mixed-versions" : own.id;
   }
   if (rule.kind == Kind::config_key) return "config-blocks-rollback";
   const bool is_planned = own.severity == Severity::error && facts.rollback == Rollback::on_failure;

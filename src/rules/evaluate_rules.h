@@ -18,7 +18,7 @@ std::set<nats::Version> running_releases(const Facts& facts);
 //
 // Depending on context, some errors and risks are reported under a different ID:
 //
-//   mixed-releases          the versions are already mixed, so continuing resolves the problem
+//   mixed-versions          the versions are already mixed, so continuing resolves the problem
 //   config-blocks-rollback  only the running version rejects the config
 //   no-rollback             any other problem that would affect only a rollback
 //   no-automatic-rollback   a rollback error when the plan has `on_failure: rollback`

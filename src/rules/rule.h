@@ -121,7 +121,9 @@ struct Rules {
   bool is_defective(const nats::Version& version) const;        // regardless of the cluster
 };
 
+// The IDs of the rules that other code refers to.
 inline constexpr std::string_view kDefectiveRelease = "defective-release";
+inline constexpr std::string_view kSeriesSkipped = "series-skipped";
 
 // Returns the major and minor numbers of `version`, for example {2, 12} for 2.12.3.
 inline std::pair<int, int> series_number(const nats::Version& version) {

@@ -163,7 +163,7 @@ incompatibilities:
       such as a feature flag, be prepared to remove it manually.
     source: nats-server -t of the running release
 
-  - id: mixed-releases
+  - id: mixed-versions
     severity: note
     why: The cluster already runs both versions, and finishing the upgrade removes the risk.
     remedy: Finish the upgrade soon.
@@ -175,7 +175,7 @@ incompatibilities:
 
   # ---- Mixed releases in one cluster
 
-  - id: skip-releases
+  - id: series-skipped
     severity: risk
     why: Mixing these versions is untested, and similar mixes have caused replicas to diverge.
     remedy: "Follow the path {path}."
@@ -250,7 +250,7 @@ incompatibilities:
         when: { jetstream: clustered, conf: { accounts.*.jetstream.cluster_traffic: owner } }
         what: "Only one of {from} and {to} honors cluster_traffic in the configs of {matches}."
 
-  - id: three-releases
+  - id: three-versions
     severity: risk
     why: natsctl can check compatibility only between two versions at a time.
     remedy: First bring every server to one of the versions already running.
@@ -381,7 +381,7 @@ incompatibilities:
         when: { jetstream: clustered }
         what: "{to} cannot complete move or scale operations started by {from}."
 
-  - id: thousand-consumers
+  - id: consumer-limit
     severity: risk
     why: Existing consumers are kept, but new ones are rejected.
     remedy: Set max_consumers on the stream or the account.
@@ -518,7 +518,7 @@ incompatibilities:
         what: "{to} rejects leaf nodes that authenticate with the token or single user configured on {matches}."
         remedy: Use 2.12.2 or later.
 
-  - id: leaf-logins
+  - id: leaf-auth-required
     severity: note
     why: A leaf node without credentials cannot connect to an upgraded server.
     remedy: Make sure every leaf node remote is configured with credentials.
@@ -559,7 +559,7 @@ incompatibilities:
         when: { consumer: { filter_subjects: ">1", stream: { retention: interest, num_replicas: ">1" } } }
         what: "If the filters of these consumers were edited, followers drop their messages: {matches}."
 
-  - id: lost-at-restart
+  - id: restart-damages-stream
     severity: risk
     why: Data is lost or becomes unreachable, and the servers report no error.
     remedy: Use the latest patch of a supported series.
@@ -569,7 +569,7 @@ incompatibilities:
       held a message writes new messages unencrypted and drops them at the next start. Before 2.11.7,
       rotating the key destroys compressed blocks. 2.12.7 through 2.12.10 write an incorrect index, which
       later versions also load. Deleting index.db makes the server rebuild it correctly, but see
-      removed-messages. 2.12.14 and 2.14.4 can mistake a repeated stream create request for a deletion.
+      old-values-reappear. 2.12.14 and 2.14.4 can mistake a repeated stream create request for a deletion.
     source: >-
       nats-server PR 6753, 7008, 7099, seen with 2.10.27; PR 8254, 8285, seen with 2.12.8; PR 8449, reported
     rules:
@@ -638,7 +638,7 @@ incompatibilities:
 
   # ---- Defective releases, and releases that are missing a relevant fix
 
-  - id: names-with-blanks
+  - id: names-with-spaces
     severity: error
     why: The upgraded server would stay down.
     remedy: Change the name first, or stay on a version before 2.11.
@@ -820,7 +820,7 @@ incompatibilities:
         when: { jetstream: on }
         what: "{to} cannot read the store that {from} writes."
 
-  - id: settings-vanish
+  - id: settings-dropped
     severity: error
     why: The streams and consumers would silently change behavior.
     remedy: Remove these settings first, or use a version that supports them.
@@ -856,7 +856,7 @@ incompatibilities:
         when: { api_level: too-new }
         what: "{to} does not serve streams or consumers that need a later API level: {matches}."
 
-  - id: removed-messages
+  - id: old-values-reappear
     severity: risk
     why: Overwritten values can reappear, and the replicas can then diverge.
     remedy: Stay on the newer version, or delete and repopulate these streams afterwards.
@@ -879,12 +879,12 @@ incompatibilities:
 
   - id: keys-after-rollback
     severity: note
-    why: A rollback would require you to accept the removed-messages risk.
+    why: A rollback would require you to accept the old-values-reappear risk.
     remedy: Do not purge keys until you are sure you will stay on the new version.
     explanation: >-
       natsctl cannot see whether keys were purged. Buckets whose keys are only overwritten or deleted
-      are safe. See removed-messages.
-    source: as for removed-messages
+      are safe. See old-values-reappear.
+    source: as for old-values-reappear
     rules:
       - kind: upgrade
         when: { store_index: older, stream: *keys-on-disk }
@@ -896,7 +896,7 @@ incompatibilities:
     remedy: If one large stream takes longer than policy.gates.timeout, the run pauses. Resume it to keep waiting.
     explanation: >-
       The server logs "Stream state magic and version mismatch", and rebuilds the index from the
-      messages. No message is lost, but see removed-messages.
+      messages. No message is lost, but see old-values-reappear.
     source: nats-server server/filestore.go; seen from 2.15.1 to 2.10.27
     rules:
       - kind: downgrade

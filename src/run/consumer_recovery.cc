@@ -13,13 +13,13 @@ namespace run {
 namespace {
 
 constexpr base::milliseconds kConsumerPollInterval{200};
-constexpr base::nanoseconds kCensusInterval = std::chrono::seconds(1);
-constexpr int kCensusIdleFactor =
-    10;  // idle time as a multiple of the census duration, to throttle slow censuses
-constexpr int kMaxClientsInCensus = 1024;
+constexpr base::nanoseconds kListingInterval = std::chrono::seconds(1);
+constexpr int kListingIdleFactor =
+    10;  // idle time as a multiple of the duration of a listing, to throttle slow ones
+constexpr int kMaxListedClients = 1024;
 
-bool fits_census(const cluster::Sample& sample) {
-  return !sample.varz || (sample.clients && sample.clients->total <= kMaxClientsInCensus &&
+bool can_list_clients(const cluster::Sample& sample) {
+  return !sample.varz || (sample.clients && sample.clients->total <= kMaxListedClients &&
                           sample.varz->subscriptions <= cluster::kMaxSubscriptions);
 }
 
@@ -49,26 +49,26 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
     watch_.observe(now, time);
 
     if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
-    if (take_census(now)) disconnect_stalled_clients(now);
+    if (record_clients(now)) disconnect_stalled_clients(now);
     due = time +
-          std::max<base::nanoseconds>(kCensusInterval, kCensusIdleFactor * (clock_.now() - time));
+          std::max<base::nanoseconds>(kListingInterval, kListingIdleFactor * (clock_.now() - time));
   } while (clock_.wait(kConsumerPollInterval, stop));
 }
 
 // Returns false if the clients of a running server are unknown.
-bool ConsumerRecovery::take_census(const cluster::Snapshot& now) {
-  clients::ClientSnapshot census{.requested = clock_.now(),
-                                 .taken = {},
-                                 .clients = {},
-                                 .misses_clients = plan_.has_unmonitored_servers()};
+bool ConsumerRecovery::record_clients(const cluster::Snapshot& now) {
+  clients::ClientSnapshot snapshot{.requested = clock_.now(),
+                                   .taken = {},
+                                   .clients = {},
+                                   .misses_clients = plan_.has_unmonitored_servers()};
   for (const auto& [node, sample] : now.nodes) {
-    if (!fits_census(sample)) return false;
-    census.misses_clients = census.misses_clients || cluster::has_leafs(sample) ||
-                            (!sample.varz && !sample.refused && plan_.is_member(node));
+    if (!can_list_clients(sample)) return false;
+    snapshot.misses_clients = snapshot.misses_clients || cluster::has_leafs(sample) ||
+                              (!sample.varz && !sample.refused && plan_.is_member(node));
   }
 
   const auto options = base::Json::object(
-      {{"auth", true}, {"subscriptions_detail", true}, {"limit", kMaxClientsInCensus}});
+      {{"auth", true}, {"subscriptions_detail", true}, {"limit", kMaxListedClients}});
   const auto servers = actions::responsive_servers(now);
   auto lists =
       actions::query_servers(servers, [&](const std::string& node) -> base::Result<nats::Connz> {
@@ -78,17 +78,18 @@ bool ConsumerRecovery::take_census(const cluster::Snapshot& now) {
 
   for (std::size_t i = 0; i < servers.size(); ++i) {
     if (!lists[i]) return false;
-    census.clients[servers[i]] = std::move(lists[i]->connections);
+    snapshot.clients[servers[i]] = std::move(lists[i]->connections);
   }
-  census.taken = clock_.now();
-  inboxes_.add(census);
+  snapshot.taken = clock_.now();
+  inboxes_.add(snapshot);
   return true;
 }
 
 bool ConsumerRecovery::is_due(const clients::StalledClient& client) const {
   const std::lock_guard lock(mutex_);
-  const auto helped = disconnected_at_.find(client.inbox);
-  return helped == disconnected_at_.end() || helped->second < std::min(step_began_, client.since);
+  const auto last_disconnect = disconnected_at_.find(client.inbox);
+  return last_disconnect == disconnected_at_.end() ||
+         last_disconnect->second < std::min(step_began_, client.since);
 }
 
 void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) {
@@ -138,11 +139,7 @@ bool ConsumerRecovery::is_settled() {
 }
 
 ConsumerReport ConsumerRecovery::report() const {
-  const auto pause = watch_.longest_pause();
-  ConsumerReport report{
-      .paused_consumer = pause.consumer,
-      .longest_pause = std::chrono::duration_cast<base::milliseconds>(pause.duration)};
-  report.stalled = watch_.stalled_consumers();
+  ConsumerReport report{.stalled = watch_.stalled_consumers()};
   const std::lock_guard lock(mutex_);
   report.disconnected = disconnected_;
   return report;

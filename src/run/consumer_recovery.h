@@ -46,7 +46,7 @@ class ConsumerRecovery {
 
  private:
   void work(const std::stop_token& stop);
-  bool take_census(const cluster::Snapshot& now);
+  bool record_clients(const cluster::Snapshot& now);
   bool is_due(const clients::StalledClient& client) const;
   void disconnect_stalled_clients(const cluster::Snapshot& now);
 

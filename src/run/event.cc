@@ -26,7 +26,7 @@ constexpr std::array<std::string_view, 5> kExitCauses = {
 template <class Data>
 void map_fields(Data&, auto&&) requires std::is_empty_v<Data> {}
 
-void map_fields(Oversight& data, auto&& field) {
+void map_fields(RunControls& data, auto&& field) {
   field("approve", data.approve);
   field("hold_while", data.hold_while);
   field("hold_directory", data.hold_directory);
@@ -52,7 +52,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("changes", data.changes);
   field("forecast", data.forecast);
   field("steps", data.steps);
-  field("oversight", data.oversight);
+  field("controls", data.controls);
   field("predecessor", data.predecessor);
   field("paused_run", data.paused_run);
 }
@@ -164,14 +164,14 @@ void map_fields(ApprovalGiven& data, auto&& field) {
 
 void map_fields(RunResumed& data, auto&& field) {
   field("by", data.by);
-  field("oversight", data.oversight);
+  field("controls", data.controls);
 }
 
 void map_fields(ApplicationCount& data, auto&& field) {
   field("expected", data.expected);
-  field("back", data.back);
+  field("reconnected", data.reconnected);
   field("instances", data.instances);
-  field("instances_back", data.instances_back);
+  field("instances_reconnected", data.instances_reconnected);
 }
 
 void map_fields(ConsumerReport& data, auto&& field) {
@@ -189,10 +189,10 @@ void map_fields(Ending& data, auto&& field) {
   field("jetstream", data.jetstream);
   field("applications", data.applications);
   field("risks", data.risks);
-  field("left", data.left);
+  field("follow_ups", data.follow_ups);
   field("impact", data.impact);
   field("faulty_servers", data.faulty_servers);
-  field("readers", data.readers);
+  field("consumers", data.consumers);
   field("longest_outage", data.longest_outage);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/common/reconnect_verdict.h"
-#include "actions/common/scaled_group.h"
+#include "actions/clients/reconnect_verdict.h"
+#include "actions/jetstream/scaled_group.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/proc.h"
@@ -36,7 +36,7 @@ enum class Approve { never, first_node, each_node };
 // The settings that let an operator supervise a run: approval prompts, a shell command that can put
 // the run on hold (--hold-while), and webhook notifications. They stay in effect until `natsctl
 // resume` overrides them.
-struct Oversight {
+struct RunControls {
   Approve approve = Approve::never;
   std::string hold_while = {};      // a shell command; empty: none
   std::string hold_directory = {};  // working directory of hold_while
@@ -68,7 +68,7 @@ struct RunStarted {
   std::vector<std::string> changes = {};  // redacted config changes: "ping_max: 2 → 3"
   std::map<std::string, base::milliseconds> forecast = {};  // estimated duration by step ID
   playbook::Steps steps = {};
-  Oversight oversight = {};
+  RunControls controls = {};
   std::optional<RunRecord> predecessor = {};  // unfinished run that this run takes over
   std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
 };
@@ -222,7 +222,7 @@ struct RequestReceived {
 };
 
 // Records that the run is waiting for operator approval before moving on to the next node.
-// Event::node is the completed node, Event::text is the prompt, and Event::step is the next step.
+// Event::node is the completed node, if any. Event::text is the prompt, and Event::step the next step.
 // The wait ends when the operator approves, pauses, aborts or rolls back the run, or when natsctl
 // exits.
 struct ApprovalRequested {
@@ -250,9 +250,9 @@ struct HoldEnded {
 // Counts the applications that were connected to a restarted server, and how many have reconnected.
 struct ApplicationCount {
   std::int64_t expected = 0;
-  std::int64_t back = 0;
+  std::int64_t reconnected = 0;
   std::int64_t instances = 0;  // application instances at the start of the run
-  std::int64_t instances_back = 0;
+  std::int64_t instances_reconnected = 0;
 };
 
 // The impact on JetStream consumers that natsctl observed during the run.
@@ -269,12 +269,12 @@ struct Ending {
   std::optional<probe::ProbeResult> traffic = {};
   cluster::Baseline jetstream = {};  // only cluster::kWholeCluster; empty without JetStream
   ApplicationCount applications = {};
-  std::vector<std::string> risks = {};   // risks that must be accepted to continue
-  std::vector<std::string> left = {};    // manual follow-up tasks, one sentence each
-  std::vector<std::string> impact = {};  // describes the impact on applications
+  std::vector<std::string> risks = {};       // risks that must be accepted to continue
+  std::vector<std::string> follow_ups = {};  // manual follow-up tasks, one sentence each
+  std::vector<std::string> impact = {};      // describes the impact on applications
   std::vector<std::string> faulty_servers =
       {};  // that are unavailable, or have crashed with the change
-  ConsumerReport readers = {};
+  ConsumerReport consumers = {};
   base::milliseconds
       longest_outage{};  // of R1 and R2 streams and consumers; see cluster::FlowWatch
   bool is_rollback_blocked = false;
@@ -291,7 +291,7 @@ struct RunPaused {
 struct RunResumed {
   static constexpr std::string_view kName = "run_resumed";
   std::string by = {};
-  Oversight oversight = {};  // settings in effect from now on
+  RunControls controls = {};  // settings in effect from now on
 };
 
 // The run has finished. It can be rolled back, but not resumed.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
-#include "actions/common/reconnects.h"
-#include "actions/common/replicas.h"
+#include "actions/clients/reconnects.h"
+#include "actions/jetstream/replicas.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/wait.h"
@@ -98,7 +98,7 @@ Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options
              .deadline = options.deadline}) {}
 
 Result<void> Execution::hold_lease() {
-  // A cure changes a server, but leaves the record of an unfinished run as it is.
+  // A recovery restart changes a server, but leaves the record of an unfinished run as it is.
   const bool has_record = state().command == kUpgrade;
   if (!has_record && !playbook::operation_of(state().steps).restarts_faulty_server)
     return leases.hold({});
@@ -202,8 +202,7 @@ actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
 // after the temporary node has joined.
 void Execution::observe_canary(const Step& step) {
   const auto& run = state();
-  const bool has_template =
-      platform::traits_of(context.plan.nodes.front().executor).starts_from_template;
+  const bool has_template = platform::uses_pod_template(context.plan);
   const bool is_change = !keeps_release(run.steps) || has_template ||
                          actions::may_apply_config_edits(run.steps, run.findings);
   const bool begins =
@@ -247,15 +246,15 @@ Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop
 }
 
 Result<void> Execution::wait_for_consumers(const Step& step, const std::stop_token& stop) {
-  if (context.readers == nullptr) return {};
+  if (context.consumer_recovery == nullptr) return {};
   const base::ProgressScope scope([&](const auto& text) { steps.report_progress(step, text); });
-  auto surroundings = base::wait_context();
-  surroundings.stop = stop;
+  auto wait_context = base::wait_context();
+  wait_context.stop = stop;
   // The timeout is reached only if leaders keep changing.
   TRY(base::wait_until(
       {"waiting for consumers to resume after a leader change", std::chrono::seconds(10)},
-      [&] { return context.readers->is_settled(); },
-      surroundings));
+      [&] { return context.consumer_recovery->is_settled(); },
+      wait_context));
   return {};
 }
 
@@ -305,7 +304,7 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
 
   auto tunnels = net::tunnel_status(context.plan.nodes);
   if (!tunnels.is_used) return was_offline;
-  base::Wait wait{.timeout = net::TunnelStatus::kPatience};
+  base::Wait wait{.timeout = net::TunnelStatus::kTimeout};
   TRY(base::wait_until(wait, [&] {
     context.poller.refresh(cluster::Freshness::health());
     tunnels = net::tunnel_status(context.plan.nodes);
@@ -332,7 +331,7 @@ Result<void> Execution::run_with_retries(const Step& step,
       done = steps.execute(add, stop);
       // The temporary Pod may have been removed to make room for a member. `step` has not failed.
       if (!done && done.error().code == ErrorCode::refused && done.error().risks.empty() &&
-          platform::traits_of(context.plan.nodes.front().executor).starts_from_template)
+          platform::uses_pod_template(context.plan))
         done = Error(ErrorCode::inconclusive, done.error().what);
     }
 
@@ -360,7 +359,7 @@ Result<void> Execution::run_with_retries(const Step& step,
 }
 
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
-  if (context.readers != nullptr) context.readers->begin_step();
+  if (context.consumer_recovery != nullptr) context.consumer_recovery->begin_step();
   return run_with_retries(step, stop, [&](const std::stop_token& token) -> Result<void> {
     const bool may_follow_other_run =
         state().predecessor || playbook::operation_of(state().steps).restarts_faulty_server;

@@ -42,8 +42,7 @@ std::vector<const plan::Node*> watched_nodes(const RunnerContext& context) {
   for (const auto& node : context.plan.nodes)
     nodes.push_back(&node);
   for (const auto& node : context.plan.excluded_nodes) {
-    if (context.executors.contains(node.name) &&
-        !platform::traits_of(node.executor).starts_from_template)
+    if (context.executors.contains(node.name) && !platform::uses_pod_template(node))
       nodes.push_back(&node);
   }
   return nodes;

@@ -49,7 +49,7 @@ const char* log_name(StepState value) {
       return "revertible";
     case StepState::applied:
       return "applied";
-    case StepState::untouchable:
+    case StepState::not_revertible:
       return "untouchable";
     case StepState::all_or_nothing:
       return "all-or-nothing";
@@ -104,7 +104,7 @@ bool calls_for_rollback(const Incident& incident) {
 
 Response response_to(const Incident& incident) {
   if (incident.evidence == Evidence::disturbed) return Response::wait;
-  if (incident.step == StepState::untouchable) return Response::pause;
+  if (incident.step == StepState::not_revertible) return Response::pause;
   if (incident.step == StepState::all_or_nothing) return Response::abort;
 
   auto as_requested = incident;

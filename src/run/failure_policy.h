@@ -33,7 +33,7 @@ enum class StoreState {
 enum class StepState {
   revertible,
   applied,         // a reload or a start was requested, so undoing it counts as a revert
-  untouchable,     // its outcome is unknown, or it has already undone itself
+  not_revertible,  // its outcome is unknown, or it has already undone itself
   all_or_nothing,  // the run cannot continue from here
 };
 

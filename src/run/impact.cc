@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/impact.h"
 
-#include "actions/common/reconnects.h"
+#include "actions/clients/reconnects.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "canary/analysis.h"
@@ -103,7 +103,7 @@ Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
       lag.node);
   if (!lag.is_stuck())
     return {what, "You can resume the run, because " + lag.node + " is catching up."};
-  if (!lag.is_unheard)
+  if (!lag.is_out_of_contact)
     return {what,
             "Check the server log on " + lag.node + ". Resuming waits for the replicas again."};
   if (keeps_release(state.steps))
@@ -167,7 +167,7 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
   if (const auto names = list_risk_subjects(evidence, canary::kRequestsRejected); !names.empty())
     return {"API advisories show that requests of " + names + " fail only on the updated servers.",
             "Check whether the application sees these errors. " + remedy};
-  if (const auto nodes = list_risk_subjects(evidence, canary::kLoginRejected); !nodes.empty())
+  if (const auto nodes = list_risk_subjects(evidence, canary::kAuthRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock these applications out of every server."};
   if (const auto subjects = list_risk_subjects(evidence, canary::kInconclusive); !subjects.empty())

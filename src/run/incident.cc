@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/incident.h"
 
-#include "actions/common/reconnects.h"
+#include "actions/clients/reconnects.h"
 #include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
@@ -14,6 +14,7 @@
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
+#include "rules/rule.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -30,7 +31,7 @@ bool can_undo_regression(const Execution& run, const Faults& faults) {
   const auto& state = run.state();
   // Known defects of the old version do not block a rollback: the cluster had them before the run.
   const auto is_known_defect = [](const auto& finding) {
-    return finding.id == "defective-release";
+    return finding.id == rules::kDefectiveRelease;
   };
   return !keeps_release(state.steps) && !state.predecessor &&
          !actions::may_apply_config_edits(state.steps, state.findings) &&
@@ -69,7 +70,7 @@ bool is_silent(const std::string& node, const cluster::Snapshot& now) {
 // timeout in the meantime does not mean that the change failed.
 bool is_waiting_for_pod(const Execution& run) {
   const auto& plan = run.context.plan;
-  if (!platform::traits_of(plan.nodes.front().executor).starts_from_template) return false;
+  if (!platform::uses_pod_template(plan)) return false;
   if (plan.temp_node && run.state().has_temp_node() &&
       is_silent(plan.temp_node->node.name, run.context.poller.cached()))
     return true;
@@ -111,7 +112,7 @@ StepState find_step_state(const Execution& run, const Step& step, const base::Er
   const auto& state = run.state();
   const auto& type = step.type();
   const bool has_changes = changed_the_cluster(state);
-  if (!find_lost_tunnel(run, step).empty()) return StepState::untouchable;
+  if (!find_lost_tunnel(run, step).empty()) return StepState::not_revertible;
   if (type.ends_run_on_failure() || (type.needs_leases() && !type.changes() && !has_changes))
     return StepState::all_or_nothing;
 
@@ -121,7 +122,7 @@ StepState find_step_state(const Execution& run, const Step& step, const base::Er
   const bool has_undone_itself =
       type.is_best_effort() && !failure.risks.empty() && !is_crash(failure) && has_changes;
   if (has_undone_itself || step.action == playbook::kMaintainHost || (reloads && is_pending))
-    return StepState::untouchable;
+    return StepState::not_revertible;
   // A server whose start is still pending may look stopped.
   return reloads || is_pending ? StepState::applied : StepState::revertible;
 }

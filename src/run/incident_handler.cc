@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/incident_handler.h"
 
-#include "actions/common/reconnects.h"
+#include "actions/clients/reconnects.h"
 #include "base/contains.h"
 #include "clients/expected_clients.h"
 #include "cluster/snapshot_summary.h"
@@ -65,7 +65,7 @@ Result<EarlyOutcome> IncidentHandler::wait_for_cluster(const Step& step, base::n
   const bool is_at_safe_point = run_.state().node_in_progress().empty();
   const auto recovered = run_.steps.wait_for_recovery(
       step,
-      std::max(timeout - took, std::min(timeout, gates::kPatience)),
+      std::max(timeout - took, std::min(timeout, gates::kGracePeriod)),
       is_at_safe_point ? run_.options.graceful : run_.options.immediate);
   run_.handled_exits = exits.size();
   return recovered ? EarlyOutcome() : handle_failure(step, recovered.error());
@@ -154,9 +154,9 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   const auto& state = run_.state();
   const auto cause = state.message;
   const auto unanswered = state.unanswered;
-  TRY(run_.recorder.record({.data = RunResumed{run_.options.user, run_.options.oversight}}));
+  TRY(run_.recorder.record({.data = RunResumed{run_.options.user, run_.options.controls}}));
   if (auto early = take_lease()) return early;
-  if (!unanswered.empty()) TRY(run_.record_approval(unanswered, run_.options.user));
+  if (unanswered) TRY(run_.record_approval(*unanswered, run_.options.user));
   TRY(run_.record_acceptances());
 
   const auto now = run_.context.poller.fetch();
@@ -269,7 +269,7 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
 Result<void> IncidentHandler::undo_effects() {
   for (const auto& step : undo_steps(run_.state())) {
     if (step.type().removes_temp_node() && plan::is_watched_through_temp_node(run_.context.plan))
-      continue;  // see upgrade/monitoring_proxy.h
+      continue;  // see commands/monitoring_proxy.h
     auto done = run_.execute(step, run_.options.immediate);
     if (!done && done.error().code == ErrorCode::canceled) return done;
     if (!done) TRY(run_.record_failure(step, done.error()));

@@ -22,9 +22,9 @@ using base::ErrorCode;
 using base::Result;
 using playbook::Step;
 
-class Settlement {
+class NodeRecovery {
  public:
-  Settlement(Execution& run, const std::string& node, const std::string& cause)
+  NodeRecovery(Execution& run, const std::string& node, const std::string& cause)
       : run_(run), node_(node), cause_(cause) {}
 
   Result<EarlyOutcome> settle(Intent intent) {
@@ -242,7 +242,7 @@ Result<EarlyOutcome> settle_node(Execution& run,
                                  const std::string& node,
                                  Intent intent,
                                  const std::string& cause) {
-  return Settlement(run, node, cause).settle(intent);
+  return NodeRecovery(run, node, cause).settle(intent);
 }
 
 Result<EarlyOutcome> recover_together(Execution& run,
@@ -257,7 +257,7 @@ Result<EarlyOutcome> recover_together(Execution& run,
   }
   for (const auto& node : playbook::nodes_of_step(failed)) {
     if (auto early =
-            TRY(Settlement(run, node, cause).settle(Intent::recover, NodePhase::recovering)))
+            TRY(NodeRecovery(run, node, cause).settle(Intent::recover, NodePhase::recovering)))
       return early;
   }
   return EarlyOutcome();

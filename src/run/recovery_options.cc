@@ -77,13 +77,13 @@ std::string continue_label(const RunState& state) {
     return needs_repair ? "To retry once fixed" : "To start again";
   if (needs_repair) return "To continue once fixed";
   if (state.reason == Reason::no_progress) return "To keep waiting";
-  if (!state.unanswered.empty()) return "To approve and continue";
+  if (state.unanswered) return "To approve and continue";
   return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
 }
 
-bool has_started_action(const RunState& state, bool (*is_meant)(const playbook::ActionType&)) {
+bool has_started_action(const RunState& state, bool (*is_selected)(const playbook::ActionType&)) {
   return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
-    return is_meant(step.type()) && state.ever_touched.contains(step.id);
+    return is_selected(step.type()) && state.ever_touched.contains(step.id);
   });
 }
 
@@ -146,10 +146,10 @@ Arguments arguments_of_repair(Arguments arguments) {
 }
 
 std::vector<RecoveryOption> recovery_options(const RunState& state) {
-  std::vector<RecoveryOption> ways;
-  if (state.succeeded() || state.run.empty()) return ways;
+  std::vector<RecoveryOption> options;
+  if (state.succeeded() || state.run.empty()) return options;
   const auto add = [&](std::string purpose, Arguments arguments) {
-    ways.push_back(
+    options.push_back(
         {std::move(purpose),
          command_line(state.state_dir, with_sudo_password(state, std::move(arguments)))});
   };
@@ -177,11 +177,11 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
   const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
   if (is_locked && can_continue)
     add("If the other run has died", append_arguments(continue_args, {"--take-over"}));
-  if (is_locked) return ways;
+  if (is_locked) return options;
 
   if (!is_finished && state.request != ControlRequest::abort)
     add("To abort the run", {"abort", state.run});
-  if (!can_roll_back(state)) return ways;
+  if (!can_roll_back(state)) return options;
   if (state.rollback_risks.empty()) {
     add("To roll back", roll_back);
   } else {
@@ -191,7 +191,7 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
             {"--accept",
              findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
   }
-  return ways;
+  return options;
 }
 
 std::string describe_wait(const RunState& state) {
@@ -260,7 +260,9 @@ std::string describe_servers_not_rolled_back(const RunState& state) {
       is_one ? "was" : "were",
       is_one ? "it" : "them",
       restored_versions.size() == 1 ? *restored_versions.begin() : "VERSION",
-      state.playbook == "downgrade" ? "" : " --playbook downgrade");
+      playbook::release_change_of(state.steps) == playbook::ReleaseChange::downgrade
+          ? ""
+          : " --playbook downgrade");
 }
 
 }  // namespace run

@@ -38,7 +38,7 @@ findings::Findings find_obstacles(const plan::Plan& plan,
                                   const std::string& node,
                                   const checks::LiveCluster& live) {
   const auto version = state.version_before(node);
-  if (const auto binary = live.executors.at(node)->program(version); !binary) {
+  if (const auto binary = live.executors.at(node)->binary_path(version); !binary) {
     return {kRollbackImpossible.at(
         node,
         fmt::format("The previous release {} is not available: {}.", version, binary.error().what),
@@ -73,7 +73,7 @@ findings::Findings check_rollback(const plan::Plan& plan,
 
   for (const auto& [version, nodes] : changed_by_release) {
     findings::append(found,
-                     checks::check_nodes(checks::Occasion::before_rollback,
+                     checks::check_nodes(checks::CheckPhase::before_rollback,
                                          with_staged_release(plan, version),
                                          state.steps,
                                          nodes,
@@ -89,7 +89,7 @@ findings::Findings check_node_rollback(const plan::Plan& plan,
                                        const checks::LiveCluster& live) {
   const auto version = state.version_before(node);
   if (version.empty()) return {};
-  return checks::check_nodes(checks::Occasion::before_node,
+  return checks::check_nodes(checks::CheckPhase::before_node,
                              with_staged_release(plan, version),
                              state.steps,
                              {node},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/common/scaled_group.h"
+#include "actions/jetstream/scaled_group.h"
 #include "base/json.h"
 #include "base/units.h"
 

@@ -45,7 +45,7 @@ struct Transition {
     state.arguments = started.arguments;
     state.state_dir = started.state_dir;
     state.user = started.user;
-    state.oversight = started.oversight;
+    state.controls = started.controls;
     state.steps = started.steps;
     state.started = event.time;
     state.predecessor = started.predecessor;
@@ -211,7 +211,7 @@ struct Transition {
   void operator()(const HoldEnded&) const { state.hold.reset(); }
 
   void operator()(const RunPaused& paused) const {
-    auto node = state.question ? state.question->node : std::string();
+    auto node = state.question ? std::optional(state.question->node) : std::nullopt;
     remember_losses(paused.ending);
     stop(Phase::paused, paused.ending);
     state.unanswered = std::move(node);
@@ -220,7 +220,7 @@ struct Transition {
 
   void operator()(const RunResumed& resumed) const {
     end_waiting();
-    state.oversight = resumed.oversight;
+    state.controls = resumed.controls;
     for (const auto& [node, phase] : state.nodes) {
       if (!state.servers.contains(node)) state.may_have_missed_exit = true;
     }
@@ -288,7 +288,7 @@ struct Transition {
   }
 
   void end_waiting() const {
-    state.unanswered.clear();
+    state.unanswered.reset();
     state.question.reset();
     state.hold.reset();
   }
@@ -301,7 +301,7 @@ struct Transition {
     state.open_risks = ending.risks;
     state.is_rollback_blocked = ending.is_rollback_blocked;
     state.rollback_risks = ending.rollback_risks;
-    state.left = ending.left;
+    state.follow_ups = ending.follow_ups;
     state.impact = ending.impact;
     state.canary = ending.canary;
     state.newly_lost_messages = 0;  // the final ledger includes them

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/common/scaled_group.h"
+#include "actions/jetstream/scaled_group.h"
 #include "cluster/sample.h"
 #include "findings/acceptances.h"
 #include "playbook/step.h"
@@ -63,7 +63,7 @@ struct RunState {
   std::vector<std::string> changes;
   std::string state_dir;
   std::string user;  // who started the run
-  Oversight oversight;
+  RunControls controls;
   playbook::Steps steps;
   cluster::Baseline before;
   std::optional<cluster::JetStreamBaseline> at_last_stop;  // taken at the latest server stop
@@ -73,7 +73,7 @@ struct RunState {
   std::vector<std::string> open_risks;  // risks that must be accepted to continue
   bool is_rollback_blocked = false;     // as of the last stop
   std::vector<std::string> rollback_risks;
-  std::vector<std::string> left;
+  std::vector<std::string> follow_ups;
   std::vector<std::string> impact;
   findings::Findings findings;           // from preflight checks and steps
   std::vector<std::string> canary = {};  // see Ending::canary
@@ -118,8 +118,8 @@ struct RunState {
   std::set<std::string> approved;    // the nodes whose upgrade is approved
   // The node that was awaiting approval when the run paused, if any. On pausing, natsctl tells the
   // operator that resuming will count as approval. If natsctl was killed instead, the operator
-  // never saw that notice, so this field is empty and the resumed run asks for approval again.
-  std::string unanswered;
+  // never saw that notice, so this field is unset and the resumed run asks for approval again.
+  std::optional<std::string> unanswered;
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
+#include "actions/clients/reconnects.h"
 #include "actions/common/best_effort.h"
-#include "actions/common/reconnects.h"
-#include "actions/common/replica_conflicts.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/replica_conflicts.h"
 #include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -25,8 +25,8 @@
 #include "playbook/playbook.h"
 #include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
+#include "run/approval.h"
 #include "run/consumer_recovery.h"
-#include "run/go_ahead.h"
 #include "run/impact.h"
 #include "run/recovery.h"
 #include "run/recovery_options.h"
@@ -48,15 +48,14 @@ using playbook::Step;
 namespace {
 
 ConsumerReport report_consumers(const RunnerContext& context) {
-  auto report = context.readers != nullptr ? context.readers->report() : ConsumerReport();
+  auto report =
+      context.consumer_recovery != nullptr ? context.consumer_recovery->report() : ConsumerReport();
   const auto delays = context.flows->consumer_delays();
   for (const auto& consumer : delays.stalled) {
     if (!base::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
   }
-  if (delays.longest > report.longest_pause) {
-    report.longest_pause = std::chrono::duration_cast<base::milliseconds>(delays.longest);
-    report.paused_consumer = delays.longest_of;
-  }
+  report.longest_pause = std::chrono::duration_cast<base::milliseconds>(delays.longest);
+  report.paused_consumer = delays.longest_of;
   return report;
 }
 
@@ -130,7 +129,7 @@ std::vector<std::string> find_faulty_servers(const Execution& run,
 }  // namespace
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
-  started.oversight = run_.options.oversight;
+  started.controls = run_.options.controls;
   TRY(run_.recorder.record({.data = std::move(started)}));
   if (!found.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{std::move(found), true}}));
   TRY(run_.record_acceptances());
@@ -189,7 +188,7 @@ Result<Outcome> Runner::execute_steps() {
     for (const auto& node : run_.context.plan.excluded_nodes) {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
-    const platform::FactCacheScope look;
+    const platform::FactCacheScope cached_facts;
     const auto now = run_.context.poller.fetch(cluster::Freshness::health());
     TRY(run_.record_baseline(now, members));
     TRY(run_.exits.update(now));
@@ -206,9 +205,9 @@ Result<Outcome> Runner::execute_steps() {
     if (TRY(update_node_order(step, now))) continue;
 
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
-    const auto go_ahead = TRY(wait_for_go_ahead(run_, step));
-    if (go_ahead == GoAhead::stop_requested) return incidents_.interrupt();
-    if (go_ahead == GoAhead::after_waiting) continue;
+    const auto waited = TRY(wait_for_approval_and_hold(run_, step));
+    if (waited == WaitResult::stop_requested) return incidents_.interrupt();
+    if (waited == WaitResult::after_waiting) continue;
 
     if (is_pending) {
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
@@ -243,10 +242,9 @@ bool Runner::has_current_template(const std::string& node, const cluster::Snapsh
   const auto& context = run_.context;
   const auto* sample = now.find(node);
   const auto before = state().before.find(node);
-  if (!platform::traits_of(context.plan.find(node)->executor).starts_from_template ||
-      !keeps_release(state().steps) || playbook::maintains(state().steps, node) ||
-      sample == nullptr || !sample->varz || before == state().before.end() ||
-      sample->varz->server_id == before->second.server_id)
+  if (!platform::uses_pod_template(*context.plan.find(node)) || !keeps_release(state().steps) ||
+      playbook::maintains(state().steps, node) || sample == nullptr || !sample->varz ||
+      before == state().before.end() || sample->varz->server_id == before->second.server_id)
     return false;
   const auto facts = context.executors.at(node)->facts();
   return facts && !facts->is_outdated;
@@ -284,11 +282,11 @@ Result<EarlyOutcome> Runner::stop_if_requested() {
 }
 
 Result<void> Runner::execute(const Step& step) {
-  std::optional<platform::FactCacheScope> look;
+  std::optional<platform::FactCacheScope> cached_facts;
   if (step.type().is_opaque()) {
     platform::invalidate_cached_facts();
   } else {
-    look.emplace();
+    cached_facts.emplace();
   }
 
   const bool changes_member = step.type().changes() && step.is_of_member();
@@ -363,7 +361,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto facts = TRY(executor->second->facts());
   const auto& member = *context.plan.find(node);
   // Later steps wait for an evicted Pod to be replaced.
-  if (facts.is_restarting && platform::traits_of(member.executor).starts_from_template) return {};
+  if (facts.is_restarting && platform::uses_pod_template(member)) return {};
   if (!platform::refuses_clients(member, sample->varz->port, facts)) return {};
   return Error(
       ErrorCode::refused,
@@ -378,7 +376,7 @@ Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
   if (std::ranges::find(steps, playbook::kPreflight, &Step::action) == steps.end()) return {};
-  const auto found = checks::check_nodes(checks::Occasion::before_node,
+  const auto found = checks::check_nodes(checks::CheckPhase::before_node,
                                          context.plan,
                                          state().steps,
                                          {node},
@@ -446,7 +444,7 @@ std::vector<std::string> Runner::collect_follow_ups() const {
 }
 
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).
-std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
+std::vector<std::string> Runner::clean_up(const Outcome& outcome) {
   std::vector<std::string> left;
   const bool has_shrunk = actions::has_shrunk(state().scaled);
   if (!outcome.is_final) {
@@ -586,19 +584,19 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .now = now,
                                      .kept_for_quorum = run_.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});
-    ending.left = tidy_up(outcome);
-    std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
+    ending.follow_ups = clean_up(outcome);
+    std::ranges::move(collect_follow_ups(), std::back_inserter(ending.follow_ups));
     auto mixed = is_rolled_back(outcome.reason) ? describe_servers_not_rolled_back(state()) : "";
-    if (!mixed.empty()) ending.left.push_back(std::move(mixed));
+    if (!mixed.empty()) ending.follow_ups.push_back(std::move(mixed));
   }
 
   const auto applications = actions::count_applications(run_.recorder.directory());
   ending.applications = {.expected = applications.expected,
-                         .back = applications.back,
+                         .reconnected = applications.reconnected,
                          .instances = applications.instances,
-                         .instances_back = applications.instances_back};
+                         .instances_reconnected = applications.instances_reconnected};
   ending.canary = run_.summarize_canary(outcome);
-  ending.readers = report_consumers(run_.context);
+  ending.consumers = report_consumers(run_.context);
   ending.longest_outage =
       std::chrono::ceil<base::milliseconds>(run_.context.flows->longest_outage());
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
@@ -609,7 +607,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   const bool had_record = state().is_recorded;
   const auto unreleased = TRY(run_.release_lease(outcome));
   if (outcome.is_final && had_record && !unreleased.empty()) {
-    ending.left.push_back(
+    ending.follow_ups.push_back(
         fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
                     "will show as unfinished until the next run.",
                     base::join(unreleased, ", "),

@@ -16,7 +16,7 @@ namespace run {
 //     recomputed before each node, and any new order is journaled.
 //   - Before a node's first change, all other nodes are healthy (invariant I1). After a failed gate no
 //     further node is changed (invariant I8).
-//   - Between two nodes, the run waits for any required approval or hold release (go_ahead.h).
+//   - Between two nodes, the run waits for any required approval or hold release (approval.h).
 //   - If a step fails after its node's changes have started, the node is recovered. Then the run
 //     pauses, or rolls back all nodes if the plan requires it (policy.on_failure).
 //   - After a crash of a changed server, no further server is changed (exit_watch.h).
@@ -66,7 +66,7 @@ class Runner {
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
   std::vector<std::string> collect_follow_ups() const;
-  std::vector<std::string> tidy_up(const Outcome& outcome);
+  std::vector<std::string> clean_up(const Outcome& outcome);
   EarlyOutcome finish_changes();
   base::Result<Outcome> final_outcome();
   base::Result<Outcome> end(Outcome outcome);

@@ -41,8 +41,8 @@ struct RunnerContext {
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // Detects stalled streams and consumers. Fed by a ClusterSampler.
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
-  ConsumerRecovery* readers = nullptr;  // optional
-  canary::Observer* canary = nullptr;   // set by Execution during canary analysis
+  ConsumerRecovery* consumer_recovery = nullptr;  // optional
+  canary::Observer* canary = nullptr;             // set by Execution during canary analysis
 };
 
 // Selects which test messages count as lost: only those proven lost so far, or also those still
@@ -65,7 +65,7 @@ struct RunnerOptions {
   std::stop_token signal;  // triggered by the first signal, not by deadlines or requests
   // Returns the pending pause, abort or rollback request from another process, if any.
   std::function<std::optional<RequestReceived>()> pending_request;
-  Oversight oversight = {};  // approval, hold and notification settings
+  RunControls controls = {};  // approval, hold and notification settings
   // Returns the operator's approval of the request with this sequence number (Question::seq), or
   // nullopt if it has not arrived.
   std::function<std::optional<ApprovalGiven>(std::uint64_t question)> pending_approval;

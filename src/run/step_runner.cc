@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/step_runner.h"
 
-#include "actions/common/damaged_leaders.h"
-#include "actions/common/replicas.h"
+#include "actions/jetstream/damaged_leaders.h"
+#include "actions/jetstream/replicas.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -314,7 +314,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
     if (const auto checked = check_no_crash(step); !checked && !follows_restart)
       return (no_crash = checked).error().what;
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
-    if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
+    if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kTimeout)
       return tunnels.failure;
     if (lag_.cannot_rejoin() && lag_.without_progress >= gates::kMaxTimeWithoutProgress)
       return lag_.describe();
@@ -353,7 +353,7 @@ bool StepRunner::continues_through_split(plan::Plan& plan) {
 Result<void> StepRunner::return_leaders(const playbook::Step& step,
                                         const std::vector<cluster::Stall>& stalls,
                                         const std::stop_token& stop) {
-  constexpr auto kPatience = std::chrono::seconds(10);
+  constexpr auto kTimeout = std::chrono::seconds(10);
   auto context = action_context(step, stop);
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
 
@@ -372,7 +372,7 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
   return actions::run_best_effort(
       context,
       {.failure = "leadership could not be moved back to the previous leader",
-       .attempt = [&] { return actions::transfer_leaders(context, moves, kPatience); }});
+       .attempt = [&] { return actions::transfer_leaders(context, moves, kTimeout); }});
 }
 
 Result<void> StepRunner::resume_copies(const playbook::Step& step,
@@ -400,11 +400,11 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
 
 Result<void> StepRunner::wait_for_quorum_without_node(const playbook::Step& step,
                                                       const std::stop_token& stop) {
-  playbook::Step check{.id = step.id, .action = "wait", .node = step.node};
+  playbook::Step check{.id = step.id, .action = playbook::kWait, .node = step.node};
   check.gate = {.name = "quorum",
                 .conditions = {gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},
                 .stable_for = {},
-                .timeout = std::min(gates::kPatience, context_.plan.policy.gates.timeout)};
+                .timeout = std::min(gates::kGracePeriod, context_.plan.policy.gates.timeout)};
   return context_.wait_at_gate({.plan = context_.plan,
                                 .step = check,
                                 .before = recorder_.state().before,
@@ -417,7 +417,7 @@ Result<void> StepRunner::wait_for_quorum_without_node(const playbook::Step& step
 Result<void> StepRunner::wait_for_recovery(const playbook::Step& step,
                                            base::nanoseconds timeout,
                                            const std::stop_token& stop) {
-  playbook::Step check{.id = step.id, .action = "wait", .node = {}, .args = step.args};
+  playbook::Step check{.id = step.id, .action = playbook::kWait, .node = {}, .args = step.args};
   check.gate = {.name = "recovered",
                 .conditions = {"healthz-ok"},
                 .stable_for = context_.plan.policy.gates.stable_for,

@@ -88,7 +88,7 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
     case Status::succeeded:
       return {as_sentence(state.message),
               as_sentence(output::describe_verification(state, page.ending)),
-              as_sentence(output::describe_consumer_impact(page.ending.readers))};
+              as_sentence(output::describe_consumer_impact(page.ending.consumers))};
     case Status::rolled_back:
       return {std::string(description_of(*state.reason).meaning),
               run::describe_servers(state),

@@ -256,7 +256,7 @@ void add_next_steps(Json& data, const PageState& page) {
   const auto& state = page.state();
   auto buttons = Json::array();
   auto commands = Json::array();
-  auto left = state.left;
+  auto left = state.follow_ups;
   if (is_executing(page)) {
     left.clear();
     using Request = run::ControlRequest;
@@ -268,13 +268,13 @@ void add_next_steps(Json& data, const PageState& page) {
     }
   } else {
     if (state.has_temp_node()) left.emplace_back("The temporary node is still running.");
-    for (const auto& way : run::recovery_options(state))
-      commands.push(Json::object({{"purpose", way.purpose}, {"command", way.command}}));
+    for (const auto& option : run::recovery_options(state))
+      commands.push(Json::object({{"purpose", option.purpose}, {"command", option.command}}));
   }
 
   data.set("buttons", std::move(buttons));
   data.set("commands", std::move(commands));
-  data.set("left", left);
+  data.set("follow_ups", left);
   if (is_executing(page) && page.pending && page.pending->request != state.request) {
     data.set(
         "pending",

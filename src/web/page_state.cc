@@ -7,21 +7,21 @@ namespace web {
 
 namespace {
 
-std::optional<Intervention> intervention_of(const run::Event& event) {
+std::optional<OperatorAction> operator_action_of(const run::Event& event) {
   if (const auto* started = event.as<run::RunStarted>())
-    return Intervention{event.time, "Started", started->user};
+    return OperatorAction{event.time, "Started", started->user};
   if (const auto* resumed = event.as<run::RunResumed>())
-    return Intervention{event.time, "Resumed", resumed->by};
+    return OperatorAction{event.time, "Resumed", resumed->by};
   if (const auto* given = event.as<run::ApprovalGiven>())
-    return Intervention{event.time, "Approved after " + event.node, given->by};
+    return OperatorAction{event.time, "Approved after " + event.node, given->by};
   if (const auto* received = event.as<run::RequestReceived>()) {
     const auto* what = received->request == run::ControlRequest::pause   ? "Paused"
                        : received->request == run::ControlRequest::abort ? "Aborted"
                                                                          : "Rollback started";
-    return Intervention{event.time, what, received->by};
+    return OperatorAction{event.time, what, received->by};
   }
-  if (event.is<run::HoldStarted>()) return Intervention{event.time, "Held: " + event.text};
-  if (event.is<run::HoldEnded>()) return Intervention{event.time, "Hold released"};
+  if (event.is<run::HoldStarted>()) return OperatorAction{event.time, "Held: " + event.text};
+  if (event.is<run::HoldEnded>()) return OperatorAction{event.time, "Hold released"};
   return std::nullopt;
 }
 
@@ -34,7 +34,8 @@ void PageState::apply(const run::Event& event) {
   const std::string name = is_of_step ? result.steps.back().action : "";
   const auto& action = playbook::action_type(name);
   timeline.apply(event, action);
-  if (auto intervention = intervention_of(event)) interventions.push_back(*std::move(intervention));
+  if (auto intervention = operator_action_of(event))
+    interventions.push_back(*std::move(intervention));
 
   if (const auto* started = event.as<run::RunStarted>()) {
     natsctl = started->natsctl;

@@ -16,7 +16,7 @@ namespace web {
 
 // An entry in the run's history of operator actions, e.g. that alice@laptop approved continuing
 // after node B.
-struct Intervention {
+struct OperatorAction {
   base::WallTime time = {};
   std::string what = {};
   std::string by = {};
@@ -30,7 +30,7 @@ struct PageState {
   Timeline timeline;
   std::string natsctl;  // natsctl version
   run::Ending ending;   // how the run most recently stopped
-  std::vector<Intervention> interventions;
+  std::vector<OperatorAction> interventions;
   std::map<std::string, std::string> first_versions;  // by node
   // Servers that were rolled back and have not been changed since.
   std::set<std::string> returned;

@@ -167,11 +167,13 @@ TEST_SUITE("canary rates") {
   }
 
   // make test-long SUITE=canary
-  TEST_CASE("500 runs with a healthy release" * doctest::skip()) {
+  TEST_CASE("500 runs with a healthy release stay within the documented false alarm rate" *
+            doctest::skip()) {
     measure_false_alarms(500);
   }
 
-  TEST_CASE("200 runs with a broken release" * doctest::skip()) {
+  TEST_CASE("200 runs with a broken release reach the documented detection rate" *
+            doctest::skip()) {
     measure_detection(200);
   }
 }

@@ -145,7 +145,7 @@ class ServerContract {
     CHECK(varz_of("A").config_load_time == after.config_load_time);
 
     append("no_such_key: 1\n");
-    const auto test = executor.run({{executor.program(version_)->string(), "-t", "-c", file}});
+    const auto test = executor.run({{executor.binary_path(version_)->string(), "-t", "-c", file}});
     CHECK((test->status == 1 &&
            test->output.find("unknown field \"no_such_key\"") != std::string::npos));
   }

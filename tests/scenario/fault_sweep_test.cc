@@ -251,12 +251,12 @@ TEST_SUITE("fault sweep") {
   SWEEP_ANY_SERVER("system: sweep of a reload", kReloadWithJetStream)
 
   SWEEP("system: sweep of a repair", kRepair)
-  TEST_CASE("system: sweep of a repair: a server crashes") {
+  TEST_CASE("system: a repair survives a server crash at each step") {
     sweep_failures(kRepair, "SERVER crashes");
   }
 
   SWEEP("system: sweep of a replacement", kReplace)
-  TEST_CASE("system: sweep of a replacement: a server crashes") {
+  TEST_CASE("system: a replacement survives a server crash at each step") {
     sweep_failures(kReplace, "SERVER crashes");
   }
 }

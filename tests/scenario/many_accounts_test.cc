@@ -89,7 +89,7 @@ $ natsctl check plan.yaml
 expect exit 0
 edit */common.conf 'T7 {' 'T7 { mappings { a: b },'
 $ natsctl check plan.yaml
-expect finding config-change imports_and_mappings
+expect finding disruptive-config-change imports_and_mappings
 )");
 }
 
@@ -120,7 +120,7 @@ stream CACHE on=A account=T99 storage=memory messages=1
 stream BUSY on=A account=T99 messages=5000
 stream LATE on=C account=T99 messages=1
 at cluster/add-replicas: kill
-$ natsctl upgrade plan.yaml --yes --accept stream-offline,stream-lost
+$ natsctl upgrade plan.yaml --yes --accept stream-offline,memory-only-data
 publish LATE
 at B/wait: kill
 $ natsctl resume

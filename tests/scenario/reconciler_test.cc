@@ -273,7 +273,8 @@ TEST_SUITE("reconciler") {
   }
 
   TEST_CASE_FIXTURE(ManagedSet,
-                    "reconciler: newer files end a reload, and a failure of older ones") {
+                    "reconciler: newer config files stop a running reload, and clear the failure "
+                    "of older files") {
     secret_version = 2;
     step(3s);
     secret_version = 3;
@@ -293,7 +294,7 @@ TEST_SUITE("reconciler") {
     step();
     CHECK(reports("Disable the reloader"));
     change_template("2.14.4-b");
-    end_run(run::Reason::findings, {"config-change"});
+    end_run(run::Reason::findings, {"disruptive-config-change"});
     step(1h);
     CHECK(state() == "Failed");
     CHECK(runs.size() == 1);

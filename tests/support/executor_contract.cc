@@ -52,8 +52,8 @@ void stages(TestHost& host) {
   REQUIRE(host.executor->stage(host.to_stage(old_server())));
   CHECK(host.facts().releases == std::vector{old_server().version});
   CHECK(host.facts().active_release == "");
-  CHECK(host.executor->program(old_server().version));
-  CHECK_FALSE(host.executor->program("9.9.9"));
+  CHECK(host.executor->binary_path(old_server().version));
+  CHECK_FALSE(host.executor->binary_path("9.9.9"));
   const auto refused = host.executor->stage(host.with_wrong_digest(host.to_stage(new_server())));
   REQUIRE_FALSE(refused);
   CHECK(refused.error().what.find("sha256") != std::string::npos);
@@ -160,7 +160,7 @@ platform::ServerContext context_of(TestHost& host) {
   return *std::move(context);
 }
 
-void goes_back(TestHost& host) {
+void is_revert(TestHost& host) {
   host.start_foreign();
   const auto first = activate_new(host);
   begin_restart(host, first, Signal::lame_duck);
@@ -313,7 +313,7 @@ const std::vector<ContractTest>& executor_contract() {
       {"a manually started server is adopted and can be restarted", adopts},
       {"the platform completes a restart with the active release and the same process context",
        restarts_alone},
-      {"start waits for a restart, and another restart goes back to the old release", goes_back},
+      {"start waits for a restart, and another restart goes back to the old release", is_revert},
       {"the binary of a running server is copied to this host", copies_binary},
       {"writing and removing files is atomic and idempotent", keeps_files},
       {"a record is replaced only from its latest revision, whatever the plan", keeps_record},

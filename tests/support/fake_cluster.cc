@@ -255,7 +255,7 @@ cluster::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   sample.varz = varz(server);
   sample.clients = cluster::summarize_clients(connz(server));
   sample.routez = *nats::RoutePeers::from_json(routez(server).to_json());
-  sample.logins = server.logins;
+  sample.auth_results = server.auth_results;
   sample.healthz = nats::Healthz{};
   if (server.newest_route_before)
     sample.previous_poll.emplace().newest_route = *server.newest_route_before;

@@ -40,7 +40,7 @@ struct FakeServer {
   bool auth_required = false;
   bool advertises = true;               // false: cluster.no_advertise
   std::vector<std::string> clients;     // names of clients
-  cluster::AuthResults logins;          // of closed connections
+  cluster::AuthResults auth_results;    // of closed connections
   std::set<std::string> cut_off;        // names of peers without a route
   std::optional<nats::Jsz> jsz;         // set: JetStream is enabled and reports this
   std::optional<nats::Jsz> jsz_before;  // in the previous sample; not set: unchanged

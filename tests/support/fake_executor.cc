@@ -111,7 +111,7 @@ Result<base::CommandResult> FakeExecutor::run(const base::Command& command) {
   return outcome;
 }
 
-Result<plan::fs::path> FakeExecutor::program(const std::string& version) {
+Result<plan::fs::path> FakeExecutor::binary_path(const std::string& version) {
   return plan::fs::path("releases") / version / "nats-server";
 }
 

@@ -57,7 +57,7 @@ class FakeExecutor final : public platform::Executor {
   base::Result<bool> runs(const base::ProcessId& id) override;
   std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
-  base::Result<plan::fs::path> program(const std::string& version) override;
+  base::Result<plan::fs::path> binary_path(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
   base::Result<void> write_file(const plan::fs::path& file,

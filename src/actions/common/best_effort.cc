@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/best_effort.h"
 
-#include "actions/common/replicas.h"
+#include "actions/jetstream/replicas.h"
 #include "base/first_few.h"
 #include "findings/acceptances.h"
 

@@ -167,7 +167,7 @@ Result<void> ReloadObserver::check_connections() const {
   Error error(ErrorCode::refused,
               "the new config rejects the credentials of previously connected clients: " +
                   base::first_few({rejected.begin(), rejected.end()}, kMaxClientNames));
-  error.risks = {"config-change:authorization"};
+  error.risks = {"disruptive-config-change:authorization"};
   return context_->blame_change(error);
 }
 

@@ -13,18 +13,18 @@
 
 namespace actions {
 
-const findings::Kind kTempNodeRejected(
-    {.id = "temp-node-rejected",
+const findings::Kind kTempNodeCannotJoin(
+    {.id = "temp-node-cannot-join",
      .severity = findings::Severity::risk,
-     .why = "A restarted server would probably be rejected too, and be cut off from the cluster.",
+     .why = "A restarted server would probably fail to join the cluster too.",
      .explanation =
-         "The temporary node uses a member's route certificate and credentials, and its routes "
-         "failed over TLS or authentication. "
-         "Servers check these only when a route connects, so the cluster looks healthy until a "
-         "server restarts. "
-         "A common cause is a renewed certificate without the clientAuth extended key usage.\n\n"
-         "Accept this risk only if the cause is specific to the temporary node. natsctl then "
-         "continues without it."});
+         "The temporary node uses a copy of a member's on-disk config, with its route certificate "
+         "and credentials. Its routes failed over TLS or authentication, or that config was edited "
+         "and the node did not join. Servers check certificates and credentials only when a route "
+         "connects, so the cluster looks healthy until a server restarts. A common cause is a "
+         "renewed certificate without the clientAuth extended key usage.\n\nAccept this risk only "
+         "if the cause is specific to the temporary node, such as a firewall that blocks its "
+         "ports. natsctl then continues without it."});
 
 namespace {
 
@@ -88,10 +88,10 @@ base::Result<void> check_temp_node_not_rejected(Context& context) {
   if (reason.empty()) return {};
 
   const auto finding =
-      kTempNodeRejected.at({},
-                           "The temporary node's routes were rejected: " + reason + ".",
-                           "A restarted server would be rejected too, so fix the route "
-                           "certificates or credentials first.");
+      kTempNodeCannotJoin.at({},
+                             "The temporary node's routes were rejected: " + reason + ".",
+                             "A restarted server would be rejected too, so fix the route "
+                             "certificates or credentials first.");
   const bool is_optional = plan.temp_node->use == plan::TempNode::Use::automatic &&
                            !plan::is_watched_through_temp_node(plan);
   if (is_optional) TRY(findings::refusal({finding}, plan.policy.accept));

@@ -45,8 +45,7 @@ Result<base::ProcessId> start_server(const Context& context,
                                      const plan::Node& node,
                                      platform::Executor& executor,
                                      const platform::StartSpec& spec) {
-  const bool is_retried =
-      context.plan.is_member(node.name) && platform::traits_of(node.executor).starts_from_template;
+  const bool is_retried = context.plan.is_member(node.name) && platform::uses_pod_template(node);
   const auto deadline = context.clock.now() + context.plan.policy.gates.timeout;
   auto id = executor.start(spec);
   while (is_retried && !id && id.error().code == ErrorCode::inconclusive &&
@@ -239,10 +238,10 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   };
 
   // The facts cached by start() stay valid while the process runs, so do not refresh them.
-  auto surroundings = base::wait_context();
-  surroundings.clock = &context.clock;
-  surroundings.stop = context.stop;
-  TRY(base::wait_until(wait, responds, surroundings));  // a timeout is left to the step's gate
+  auto wait_context = base::wait_context();
+  wait_context.clock = &context.clock;
+  wait_context.stop = context.stop;
+  TRY(base::wait_until(wait, responds, wait_context));  // a timeout is left to the step's gate
   return context.blame_change(verdict);
 }
 

@@ -14,7 +14,7 @@ bool has_two_samples(const Snapshot& now) {
 }
 
 // Returns whether the same replica is missing messages in both results.
-bool has_lasted(const Damage& earlier, const Damage& later) {
+bool is_same_damage(const Damage& earlier, const Damage& later) {
   return std::ranges::any_of(earlier.lacking,
                              [&](const auto& one) { return later.lacking.contains(one.first); });
 }
@@ -26,7 +26,8 @@ void merge_later(Comparison& comparison, const Comparison& later) {
     const auto damage = later.damages.find(key);
     if (earlier && earlier->is_shifted) {
       merged.damages[key] = *earlier;
-    } else if (earlier && damage != later.damages.end() && has_lasted(*earlier, damage->second)) {
+    } else if (earlier && damage != later.damages.end() &&
+               is_same_damage(*earlier, damage->second)) {
       merged.damages[key] = damage->second;
     } else if (const auto unknown = later.unknown.find(key); unknown != later.unknown.end()) {
       merged.unknown.insert(*unknown);
@@ -44,27 +45,29 @@ void merge_later(Comparison& comparison, const Comparison& later) {
 }  // namespace
 
 Comparison compare_streams(Poller& poller,
-                           const RunKnowledge& run,
-                           base::nanoseconds patience,
+                           const ComparisonContext& run,
+                           base::nanoseconds timeout,
                            const std::function<bool(const std::string&)>& is_selected) {
   // A busy server may be slow to apply its log.
-  constexpr base::nanoseconds kPatienceWithStopped = std::chrono::seconds(5);
-  constexpr base::nanoseconds kPatienceWithUnknown = base::milliseconds(900);
+  constexpr base::nanoseconds kTimeoutIfTruncated = std::chrono::seconds(5);
+  constexpr base::nanoseconds kTimeoutIfUnknown = base::milliseconds(900);
   const auto latest = poller.cached();
   auto comparison = compare_streams(has_two_samples(latest) ? latest : poller.fetch(), run);
-  const auto is_not_meant = [&](const auto& one) { return is_selected && !is_selected(one.first); };
-  std::erase_if(comparison.damages, is_not_meant);
-  std::erase_if(comparison.unknown, is_not_meant);
+  const auto is_unintended = [&](const auto& one) {
+    return is_selected && !is_selected(one.first);
+  };
+  std::erase_if(comparison.damages, is_unintended);
+  std::erase_if(comparison.unknown, is_unintended);
   const auto started = base::current_clock().now();
   std::map<std::string, base::Time> damaged_since;
   const auto is_decided = [&] {
     const auto time = base::current_clock().now();
     std::erase_if(damaged_since,
                   [&](const auto& one) { return !comparison.damages.contains(one.first); });
-    bool waits = !comparison.unknown.empty() && time - started < kPatienceWithUnknown;
+    bool waits = !comparison.unknown.empty() && time - started < kTimeoutIfUnknown;
     for (const auto& [key, damage] : comparison.damages) {
       const auto needed =
-          damage.truncated.empty() ? patience : std::max(patience, kPatienceWithStopped);
+          damage.truncated.empty() ? timeout : std::max(timeout, kTimeoutIfTruncated);
       waits |= time - damaged_since.try_emplace(key, time).first->second < needed;
     }
     return !waits;
@@ -76,9 +79,9 @@ Comparison compare_streams(Poller& poller,
     return is_decided();
   };
   // On cancellation or timeout, use the result of the last poll.
-  static_cast<void>(base::wait_until({.timeout = 2 * std::max(patience, kPatienceWithStopped),
-                                      .interval = base::milliseconds(300)},
-                                     polls_until_decided));
+  static_cast<void>(base::wait_until(
+      {.timeout = 2 * std::max(timeout, kTimeoutIfTruncated), .interval = base::milliseconds(300)},
+      polls_until_decided));
   return comparison;
 }
 

@@ -67,20 +67,20 @@ Result<AuthResults> fetch_auth_results(MonitoringClient& server) {
                                     {"auth", true},
                                     {"limit", kClosedClientsPerSample}});
   const auto connz = TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, closed));
-  AuthResults logins;
+  AuthResults auth_results;
   for (const auto& client : connz.connections) {
     if (is_rejected(client)) {
-      logins.rejected[instance_name(client)] = application_name(client);
+      auth_results.rejected[instance_name(client)] = application_name(client);
     } else if (has_attempted_auth(client)) {
-      logins.accepted.insert(application_name(client));
+      auth_results.accepted.insert(application_name(client));
       const bool has_worked = client.stop &&
                               *client.stop - client.start > std::chrono::seconds(2) &&
                               client.out_msgs > 2;
       if (has_worked && client.reason == "Client Closed" && !is_natsctl_client(client))
-        logins.exits.push_back(*client.stop);
+        auth_results.exits.push_back(*client.stop);
     }
   }
-  return logins;
+  return auth_results;
 }
 
 // Fetches all pages and merges them into one response.
@@ -232,7 +232,7 @@ class Poll {
     clients_.send_if(!outline_.reuses_clients);
     routez_.send_if(true);
     healthz_.send_if(true);
-    logins_.send_if(outline_.has_new_auth_results);
+    auth_results_.send_if(outline_.has_new_auth_results);
     gatewayz_.send_if(outline_.has_gateways);
     leafz_.send_if(outline_.has_leafs);
     jetstream_.send_if(outline_.has_healthy_jetstream && needs_jetstream());
@@ -301,9 +301,9 @@ class Poll {
 
   bool read_auth_results() {
     if (!sample_.varz || !outline_.has_new_auth_results) return true;
-    std::optional<AuthResults> logins;
-    const bool is_responding = store(logins, logins_.get());
-    history_.store_auth_results(std::move(logins));
+    std::optional<AuthResults> auth_results;
+    const bool is_responding = store(auth_results, auth_results_.get());
+    history_.store_auth_results(std::move(auth_results));
     return is_responding;
   }
 
@@ -350,7 +350,7 @@ class Poll {
   // Requests that were sent early may have reached the previous process.
   void discard_responses() {
     const auto discard = [](auto&... queries) { (queries.discard(), ...); };
-    discard(clients_, routez_, healthz_, logins_, gatewayz_, leafz_, jetstream_);
+    discard(clients_, routez_, healthz_, auth_results_, gatewayz_, leafz_, jetstream_);
   }
 
   MonitoringClient& server_;
@@ -369,7 +369,7 @@ class Poll {
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
   Query<nats::Healthz> healthz_{[this] { return fetch_health(); }};
-  Query<AuthResults> logins_{[this] { return fetch_auth_results(server_); }};
+  Query<AuthResults> auth_results_{[this] { return fetch_auth_results(server_); }};
   Query<nats::Gatewayz> gatewayz_ = query<nats::Gatewayz>(MonitoringEndpoint::gatewayz);
   Query<nats::Leafz> leafz_ = query<nats::Leafz>(MonitoringEndpoint::leafz);
   Query<JetStreamSample> jetstream_{[this] { return fetch_jetstream(); }};

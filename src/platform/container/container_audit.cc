@@ -78,12 +78,12 @@ void check_lifecycle(AuditReport& report,
 
   if (unit == executor.service) return;
   if (unit.empty()) {
-    report.add(kExecutorMismatch,
+    report.add(kPlanMismatch,
                "The container is not managed by a systemd unit.",
                "Remove executor.service.");
   } else {
     report.add(
-        kExecutorMismatch,
+        kPlanMismatch,
         fmt::format("The systemd unit {} would recreate the container with the old image.", unit),
         fmt::format("Add `service: {}` to executor.", unit));
   }
@@ -198,7 +198,7 @@ findings::Findings audit_container(const Container& container,
                                    const AuditContext& context) {
   AuditReport report{node.name};
   check_lifecycle(report, container, node.executor);
-  if (!context.has_program) {
+  if (!context.has_cli) {
     report.add(kContainerUnsupported,
                fmt::format("The container's host is missing `{}`, `setsid` or `timeout`.",
                            node.executor.type),

@@ -9,7 +9,7 @@ namespace platform {
 // Information about the container's host that audit_container() needs.
 struct AuditContext {
   base::Json containers = {};  // all containers, from /containers/json?all=1
-  bool has_program = true;     // the docker or podman CLI is installed on the host
+  bool has_cli = true;         // the docker or podman CLI is installed on the host
 };
 
 findings::Findings audit_container(const Container& container,

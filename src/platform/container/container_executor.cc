@@ -202,7 +202,7 @@ Result<std::string> ContainerExecutor::ask_server_id() {
 Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*config*/) {
   AuditContext audit_context;
   audit_context.containers = TRY(engine_->get("/containers/json?all=1"));
-  audit_context.has_program = TRY(inspect_engine_host(node_.executor)).has_programs;
+  audit_context.has_cli = TRY(inspect_engine_host(node_.executor)).has_cli;
   const auto current = TRY(container());
   auto found = audit_container(current, node_, audit_context);
   if (auto project = TRY(compose_project())) findings::append(found, project->audit());
@@ -272,7 +272,7 @@ Result<void> ContainerExecutor::select_image(const Activation& activation) {
 }
 
 Result<void> ContainerExecutor::activate(const std::string& version) {
-  const auto image_id = TRY(program(version)).string();
+  const auto image_id = TRY(binary_path(version)).string();
   auto record = TRY(this->record());
   TRY(restart_.wait());
   const auto current = TRY(member()).value_or(Container());
@@ -568,7 +568,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   return write_record(record);
 }
 
-Result<plan::fs::path> ContainerExecutor::program(const std::string& version) {
+Result<plan::fs::path> ContainerExecutor::binary_path(const std::string& version) {
   const auto record = TRY(this->record());
   const auto staged = record.releases.find(version);
   if (staged == record.releases.end() || !images_.inspect(staged->second.id)) {

@@ -33,9 +33,9 @@ std::unique_ptr<Executor> make_container_executor(const plan::Node& node) {
 }
 
 findings::Finding container_not_running(const plan::Node& node) {
-  return kExecutorMismatch.at(node.name,
-                              "A server is responding, but the node's container is not running.",
-                              "Check executor.container and the node's addresses in the plan.");
+  return kPlanMismatch.at(node.name,
+                          "A server is responding, but the node's container is not running.",
+                          "Check executor.container and the node's addresses in the plan.");
 }
 
 // Reads the server binary from a container. The command line may omit its directory, and may

@@ -210,7 +210,7 @@ Result<EngineHost> inspect_engine_host(const plan::ExecutorSpec& spec) {
   const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
   const auto response = TRY(run_host_script(*transport, {}, {"engine-host", spec.type}));
   return EngineHost{.preferred_engine = response.value("address"),
-                    .has_programs = response.values("missing").empty(),
+                    .has_cli = response.values("missing").empty(),
                     .directory = response.value("directory")};
 }
 

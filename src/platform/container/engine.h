@@ -72,7 +72,7 @@ struct EngineHost {
   // The API endpoint that the CLI would use, such as "unix:///run/user/1000/docker.sock" or
   // "ssh://h1". Empty for the default endpoint.
   std::string preferred_engine;
-  bool has_programs = false;        // the CLI, and the tools that restart.sh needs
+  bool has_cli = false;             // the CLI, and the tools that restart.sh needs
   std::filesystem::path directory;  // for natsctl's files; the user can create it without sudo
 };
 

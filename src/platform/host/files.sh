@@ -2,9 +2,9 @@
 
 # CHANGE: creates its backup directory, and deletes all others but the last. A change named undo-* needs them.
 begin_backup() {
-  last=$(look "$store/last" cat 2>/dev/null)
+  last=$(with_file "$store/last" cat 2>/dev/null)
   [ "$last" != "$1" ] || return 0
-  for old in $(look "$store" ls -p | grep '/$'); do
+  for old in $(with_file "$store" ls -p | grep '/$'); do
     case $1:$old in undo-* | *:"$last/") ;; *) root remove "$store/${old%/}" ;; esac
   done
   root remove "$store/${1:?}" && root write "$store/$1/.kept" 600 '' </dev/null && echo "$1" | root write "$store/last" 600 ''
@@ -15,14 +15,14 @@ unit_config() (
   config=$(property ExecStart "$1" | sed -nE '1s/.* --?(c|config)[ =]([^ $]+) .*/\2/p')
   case $config in '') exit 1 ;; /*) ;; *) config=$(property WorkingDirectory "$1")/$config ;; esac
   case $config in /*) ;; *) exit 1 ;; esac
-  { is_server_binary "$(started_program "$1")" || ! look "$config" test -x; } && realpath -ms "$config" )
+  { is_server_binary "$(started_program "$1")" || ! with_file "$config" test -x; } && realpath -ms "$config" )
 
 # CONFIG DEPTH WRITER -> the config and, if WRITER can rely on it, its includes. It is not read as the server's user, who could tamper
 # with anything that is read on its behalf.
 list_includes() (
   echo "$1"
   [ "$2" -gt 0 ] && is_reliable "$1" "$3" || exit 0
-  look "$1" cat 2>/dev/null | sed -E 's,(^|[[:space:]])(#|//).*,,' |
+  with_file "$1" cat 2>/dev/null | sed -E 's,(^|[[:space:]])(#|//).*,,' |
     grep -oiE "(^|[{,;])[[:space:]]*include[[:space:]]+(\"[^\"]+|'[^']+|[^[:space:];}]+)" |
     sed -E "s/^[^iI]*.{7}[[:space:]]+[\"']?//" | while read -r name; do
     list_includes "$(realpath -ms "${1%/*}/$name")" $(($2 - 1)) "$3" </dev/null
@@ -32,7 +32,7 @@ list_includes() (
 # either absolute or relative to the unit's config. A rollback may write the named files of the change RESTORED.
 named_files() {
   echo "$2" | grep '^/'
-  [ -z "$3" ] || look "$store/$3/.kept" cat 2>/dev/null
+  [ -z "$3" ] || with_file "$store/$3/.kept" cat 2>/dev/null
   [ -n "$1" ] && config=$(unit_config "$1") || return 0
   list_includes "$config" 8 "$4"
   echo "$2" | grep '^[^/]' | while IFS= read -r name; do echo "${config%/*}/$name"; done

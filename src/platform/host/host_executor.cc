@@ -249,7 +249,7 @@ Result<Facts> HostExecutor::facts() {
   Verbs verbs = {job_arguments("facts")};
   if (is_caching_facts() && node_.executor.container.empty() &&
       !find_cached_response(node_.executor, verbs.front())) {
-    if (!staged_version_.empty()) verbs.push_back({"size", program_file(staged_version_).string()});
+    if (!staged_version_.empty()) verbs.push_back({"size", binary_file(staged_version_).string()});
     // The context is often not needed, so prefetch it only where that saves a round trip.
     if (node_.executor.is_remote() && (!recorded_process_ || recorded_process_ != seen_process_))
       verbs.push_back({"found-context"});
@@ -432,7 +432,7 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   const auto& unit = node_.executor.service;
   const auto pid = std::to_string(id.pid);
   const auto start = std::to_string(id.start_ticks);
-  Verbs verbs = {{"keep", pid, start, program_file(running_version).string(), dir_.string(), unit}};
+  Verbs verbs = {{"keep", pid, start, binary_file(running_version).string(), dir_.string(), unit}};
   const auto context = TRY(context_to_record(id));
   if (context) verbs.push_back(context_writer());
   // The last verb marks the server as managed.
@@ -492,7 +492,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
          node_.name});
   } else {
     context = TRY(start_command_context(context));
-    context.environment["NATSCTL_PROGRAM"] = program;
+    context.environment["NATSCTL_BINARY"] = program;
     add({context.attributes, "command", executor.stop});
   }
 

@@ -71,7 +71,7 @@ class HostExecutor final : public Executor {
   void add_runbook_details(plan::ExecutorSpec& spec) override;
   std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
-  base::Result<plan::fs::path> program(const std::string& version) override;
+  base::Result<plan::fs::path> binary_path(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
   base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
@@ -108,7 +108,7 @@ class HostExecutor final : public Executor {
   base::Result<HostResponse> run_with_dpkg(Verbs verbs);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;
-  plan::fs::path program_file(const std::string& version) const;
+  plan::fs::path binary_file(const std::string& version) const;
   std::vector<std::string> server_search_arguments(const std::string& verb) const;
   std::vector<std::string> job_arguments(const std::string& verb,
                                          const base::ProcessId& server = {}) const;

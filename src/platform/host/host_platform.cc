@@ -34,12 +34,12 @@ std::unique_ptr<Executor> make_host_executor(const plan::Node& node) {
 
 findings::Finding process_not_found(const plan::Node& node) {
   if (node.executor.is_remote()) {
-    return kExecutorMismatch.at(
+    return kPlanMismatch.at(
         node.name,
         "The server is responding, but its process was not found on executor.host.",
         "Use --sudo or `sudo: true` to see other users' processes, or check executor.host.");
   }
-  return kExecutorMismatch.at(
+  return kPlanMismatch.at(
       node.name,
       "The server is responding, but its process was not found on this host.",
       "Run natsctl on the server's host as root or as the server's user, or configure `executor` "

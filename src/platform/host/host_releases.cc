@@ -61,7 +61,7 @@ Result<HostResponse> HostExecutor::run_with_dpkg(Verbs verbs) {
   return TRY(run_verbs(verbs, command_options)).front();
 }
 
-plan::fs::path HostExecutor::program_file(const std::string& version) const {
+plan::fs::path HostExecutor::binary_file(const std::string& version) const {
   return dir_ / "releases" / version / "nats-server";
 }
 
@@ -77,7 +77,7 @@ std::string HostExecutor::find_package(const std::string& version) {
 Result<void> HostExecutor::stage(const plan::Release& release) {
   TRY(check_release_name(release.version));
   if (!release.sha256.empty() && release.sha256 == staged_digest_) {
-    const auto file = program_file(release.version).string();
+    const auto file = binary_file(release.version).string();
     if ((!staged_stamp_.empty() &&
          TRY(run_script({"size", file})).value("stamp") == staged_stamp_) ||
         TRY(run_script({"digest", file})).value("sha256") == release.sha256)
@@ -110,7 +110,7 @@ Result<void> HostExecutor::stage_package(const plan::Release& release, const std
                                             release.package,
                                             running}}));
   if (parse_version_output(response.value("version")) == release.version) return {};
-  TRY(remove_file(program_file(release.version)));
+  TRY(remove_file(binary_file(release.version)));
   return error(ErrorCode::invalid,
                fmt::format("the package {} does not contain server version {}: {} (use --binary)",
                            release.package,
@@ -125,7 +125,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
         fmt::format("no binary is available for version {}; set release.binary", release.version));
   }
 
-  const auto target = program_file(release.version);
+  const auto target = binary_file(release.version);
   const auto staged = base::contains(before.releases, release.version)
                           ? TRY(run_script({"digest", target.string()}))
                           : HostResponse();
@@ -159,7 +159,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
 }
 
 Result<void> HostExecutor::upload(const plan::Release& release, const std::string& sha256) {
-  const auto to = program_file(release.version);
+  const auto to = binary_file(release.version);
   const auto part =
       to.parent_path() / fmt::format("upload-{}.part", sha256.substr(0, kDigestPrefixLength));
   std::error_code failed;
@@ -208,9 +208,9 @@ Result<void> HostExecutor::activate(const std::string& version) {
   return {};
 }
 
-Result<plan::fs::path> HostExecutor::program(const std::string& version) {
+Result<plan::fs::path> HostExecutor::binary_path(const std::string& version) {
   TRY(check_release_name(version));
-  auto file = program_file(version);
+  auto file = binary_file(version);
   if (TRY(run_script({"size", file.string()})).value("bytes") == "0")
     return error(ErrorCode::not_found,
                  fmt::format("{}: release {} is not staged", dir_.string(), version));

@@ -52,8 +52,8 @@ std::string parse_kernel_address(const std::string& digits) {
 }
 
 // DIR/releases/2.10.27/nats-server -> 2.10.27
-std::string release_of(const plan::fs::path& program, const plan::fs::path& dir) {
-  const auto directory = program.parent_path();
+std::string release_of(const plan::fs::path& binary, const plan::fs::path& dir) {
+  const auto directory = binary.parent_path();
   return directory.parent_path() == dir / "releases" ? directory.filename().string()
                                                      : std::string();
 }

@@ -59,7 +59,7 @@ class HostRunbook final : public Runbook {
 
   Lines activate() const override {
     if (!has_unit()) return and_install(link_to(release().version));
-    if (release().package.empty()) return replace_program(shell_word(staged_binary().string()));
+    if (release().package.empty()) return replace_binary(shell_word(staged_binary().string()));
     auto lines = install_package(release().package);
     if (spec().is_diverted) lines.push_back(undivert());
     return lines;
@@ -71,7 +71,7 @@ class HostRunbook final : public Runbook {
     if (has_binary_of_package && release().package.empty()) return {undivert()};
     Lines lines;
     if (!release().package.empty()) lines.push_back(divert());
-    lines.push_back(install_program(previous_binary()));
+    lines.push_back(install_binary(previous_binary()));
     return lines;
   }
 
@@ -128,7 +128,7 @@ class HostRunbook final : public Runbook {
              as_admin(systemctl() + " start " + spec().service);
     if (!spec().start.empty())
       return fmt::format(
-          "NATSCTL_PROGRAM={} sh -c {}", shell_word(binary), shell_word(spec().start));
+          "NATSCTL_BINARY={} sh -c {}", shell_word(binary), shell_word(spec().start));
 
     const auto directory = node().config.empty() ? dir : node().config.parent_path();
     const auto launcher =
@@ -161,7 +161,7 @@ class HostRunbook final : public Runbook {
   Lines and_install(const std::string& selection) const {
     if (spec().install.empty()) return {selection};
     return {selection,
-            on_host(fmt::format("NATSCTL_PROGRAM={} sh -c {}",
+            on_host(fmt::format("NATSCTL_BINARY={} sh -c {}",
                                 shell_word((spec().dir / "current/nats-server").string()),
                                 shell_word(spec().install)))};
   }
@@ -211,7 +211,7 @@ class HostRunbook final : public Runbook {
                                sudo(fmt::format("mv {0}.distrib {0}", program()))));
   }
 
-  std::string install_program(const std::string& binary) const {
+  std::string install_binary(const std::string& binary) const {
     return on_host(sudo(fmt::format("{}install {} {}", as_writer_, binary, program())));
   }
 
@@ -227,10 +227,10 @@ class HostRunbook final : public Runbook {
            "   # for rollback; if the two differ, restart the unit first";
   }
 
-  Lines replace_program(const std::string& binary) const {
+  Lines replace_binary(const std::string& binary) const {
     Lines lines;
     if (!spec().package.empty() && !spec().is_diverted) lines.push_back(divert());
-    lines.push_back(install_program(binary));
+    lines.push_back(install_binary(binary));
     return lines;
   }
 

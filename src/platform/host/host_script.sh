@@ -177,8 +177,8 @@ temp_node_config() {
   [ -n "$record" ] && { [ -e "$record/temporary" ] || [ ! -x "$record" ]; } || return 0
   record=$(resolve "$record" 2>/dev/null)/temporary
   { ! is_root && [ "$user" = "$own_user" ]; } || ! is_shared "$record" || return 0
-  look "$record" test -f || return 0
-  line=$(look "$record" cat)
+  with_file "$record" test -f || return 0
+  line=$(with_file "$record" cat)
   [ "${line% *}" != "$1 $(start_ticks "$1")" ] || field "temporary.$1" "${record%/*}/${line##* }.conf"
 }
 
@@ -255,7 +255,7 @@ outputs() {
 # DIR: sets `recorded` to the PID of the server that natsctl has recorded, `recorded_start` to its start, and `record` to the whole line
 read_server() {
   locate "$1/server"
-  if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && record=$(look "$1/server" head -n 1); fi || return 1
+  if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && record=$(with_file "$1/server" head -n 1); fi || return 1
   [ -n "$record" ] || return 1
   recorded=${record%% *} recorded_start=${record#* }
   recorded_start=${recorded_start%% *}
@@ -270,7 +270,7 @@ find_server() {
   read_server "$1" && alive "$recorded" "$recorded_start" && { echo "$recorded"; return; }
   inode=$(listener "$2" "$3")
   [ -n "$inode" ] || return 0
-  [ -f "$4" ] && ! is_shared "$4" && owner "$inode" "$(look "$4" head -c 20 | tr -cd 0-9)" && return
+  [ -f "$4" ] && ! is_shared "$4" && owner "$inode" "$(with_file "$4" head -c 20 | tr -cd 0-9)" && return
   # A host may have hundreds of processes, so those with the usual name come first.
   # shellcheck disable=SC2046
   owner "$inode" $(server_pids) || owner "$inode" $(cd /proc && echo [0-9]*) || :
@@ -288,11 +288,11 @@ nearest_existing() ( # PATH -> the same, even if only root can see it
   [ -x "$at" ] || { at=$1; until exists "$at"; do at=$(dirname "$at"); done; }
   echo "$at" )
 
-selected_releases() { for link in current previous; do at=$(look "$1/$link" readlink) && echo "${at##*/}"; done; } # DIR
+selected_releases() { for link in current previous; do at=$(with_file "$1/$link" readlink) && echo "${at##*/}"; done; } # DIR
 
 select_release() { # DIR VERSION
   is_staged "$1/releases/$2" || fail "$1: release $2 is not staged"
-  now=$(look "$1/current" readlink || :)
+  now=$(with_file "$1/current" readlink || :)
   [ "$now" != "releases/$2" ] || return 0
   { [ -z "$now" ] || root link "$1/previous" "$now"; } && root link "$1/current" "releases/$2" || exit 1
 }
@@ -304,15 +304,15 @@ remove_path() { # PATH: a directory is emptied by its owner
   root remove "$1"
 }
 
-remove_if_empty() { [ -n "$(look "$2" ls -A 2>&1)" ] || operate_as "$1" remove "$2" 2>/dev/null || :; } # IDENTITY DIRECTORY
+remove_if_empty() { [ -n "$(with_file "$2" ls -A 2>&1)" ] || operate_as "$1" remove "$2" 2>/dev/null || :; } # IDENTITY DIRECTORY
 
 # IDENTITY FILE BYTES PART -> that part of the file, as that user. Without an identity, nobody else may be able to change the file or its
 # path. Exit status 2 means that it is missing, 5 that it is not a regular file, and 6 that it is not readable.
 read_as() {
   if [ -z "$1" ] && is_root; then
     exists "$2" || return 2
-    look "$2" test -f || return 5
-    look "$2" tail -c "+$(($3 * $4 + 1))" | head -c "$3"
+    with_file "$2" test -f || return 5
+    with_file "$2" tail -c "+$(($3 * $4 + 1))" | head -c "$3"
     return
   fi
   as_user "$1" sh -c 'at=$1
@@ -332,9 +332,9 @@ verb_facts() {
   [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its binary"
   at=$(nearest_existing "$arg_dir")
   if is_root; then [ -k "$at" ] || root inspect "$at" test -w; else [ -w "$at" ]; fi || echo "locked yes"
-  at=$(look "$at" stat -fc '%a * %S') && echo "free $((${at:-0} / 1024))"
+  at=$(with_file "$at" stat -fc '%a * %S') && echo "free $((${at:-0} / 1024))"
   if [ -z "$arg_unit" ]; then
-    at=$(look "$arg_dir/current" readlink) && echo "active ${at##*/}"
+    at=$(with_file "$arg_dir/current" readlink) && echo "active ${at##*/}"
   elif exists "$arg_dir/current" && ! exists "$arg_dir/activating"; then
     at=$(program_of "$arg_dir" "$arg_unit") && at=$(staged_as "$arg_dir" "$at") && echo "active $at"
   fi
@@ -384,7 +384,7 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   property EnvironmentFiles "$arg_unit" | while read -r line; do
     IFS=
     for at in ${line% (*}; do # may contain wildcards
-      if text=$(unset IFS && look "$at" cat 2>/dev/null); then
+      if text=$(unset IFS && with_file "$at" cat 2>/dev/null); then
         printf '%s\n' "$text" | sed 's/^/environment /'
       elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
         field unreadable "$at"
@@ -449,15 +449,15 @@ verb_offer() {
   :
 }
 
-# DIR UNIT VERSION PACKAGE=VERSION RUNNING PATIENCE: also keeps the package of the running release
+# DIR UNIT VERSION PACKAGE=VERSION RUNNING IF_LOCKED: also keeps the package of the running release
 verb_stage_package() {
-  arg_dir=$1 arg_unit=$2 arg_version=$3 arg_package=$4 arg_running=$5 arg_patience=$6
+  arg_dir=$1 arg_unit=$2 arg_version=$3 arg_package=$4 arg_running=$5 arg_if_locked=$6
   package=${arg_package%%=*} identity=65534:65534::0
   if [ -z "$arg_unit" ]; then
     listed=$(dpkg-query -L "$package" | grep -m 1 '^/.*bin/nats-server$') && original=$(dpkg-divert --truename "$listed") || exit 1
   else
     find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] || fail "the binary of $arg_unit no longer belongs to a package"
-    [ -n "$arg_running" ] && [ "$arg_patience" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
+    [ -n "$arg_running" ] && [ "$arg_if_locked" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
     [ -z "$arg_running" ] || [ "$arg_running" = "$arg_version" ] || keep_package "$arg_dir/releases/$arg_running"
   fi
   at=$arg_dir/releases/$arg_version
@@ -468,7 +468,7 @@ verb_stage_package() {
 # FILE -> its current size, to resume an upload, and a stamp that changes with the file
 verb_size() {
   arg_file=$1
-  look "$arg_file" stat -c "bytes %s${newline}stamp %d:%i:%s:%z" 2>/dev/null || echo "bytes 0"
+  with_file "$arg_file" stat -c "bytes %s${newline}stamp %d:%i:%s:%z" 2>/dev/null || echo "bytes 0"
 }
 
 # FILE
@@ -506,7 +506,7 @@ verb_sweep() {
   count=$arg_count
   shift 2
   selected=$(selected_releases "$arg_dir")
-  look "$arg_dir/releases" ls -1t 2>/dev/null | while read -r old; do
+  with_file "$arg_dir/releases" ls -1t 2>/dev/null | while read -r old; do
     for at in $selected "$@"; do
       [ "$at" = "$old" ] && continue 2
     done
@@ -554,7 +554,7 @@ verb_run() {
     as_user "$arg_identity" sh -s
   else
     text=$(cat)
-    { printf %s "$text"; look "$arg_file" cat; } | as_user "$arg_identity" sh -c 'text=$(dd bs="$0" count=1 iflag=fullblock 2>/dev/null)
+    { printf %s "$text"; with_file "$arg_file" cat; } | as_user "$arg_identity" sh -c 'text=$(dd bs="$0" count=1 iflag=fullblock 2>/dev/null)
       copy=$(mktemp) && cat >"$copy" && chmod 700 "$copy" && exec 4<"$copy" </dev/null && rm "$copy" || { rm -f "$copy"; exit 126; }
       eval "$text"' ${#text}
   fi 2>&1
@@ -578,12 +578,12 @@ verb_environment() {
 verb_changed() {
   arg_file=$1
   export TZ=UTC0
-  said=$(look "$arg_file" stat -Lc "time %y${newline}time %z" 2>&1) ||
+  said=$(with_file "$arg_file" stat -Lc "time %y${newline}time %z" 2>&1) ||
     case $said in *'No such file'* | *'Not a directory'*) echo "$arg_file: no such file" >&2; exit 2 ;; *) fail "$said" ;; esac
   echo "$said"
   while [ -n "$arg_file" ]; do
-    times=$(look "$arg_file" stat -c '%F|%z') && [ "${times%|*}" = 'symbolic link' ] && echo "time ${times#*|}"
-    times=$(look "$arg_file" stat -Lc '%y|%z') && [ "${times%|*}" != "${times#*|}" ] && echo "time ${times#*|}"
+    times=$(with_file "$arg_file" stat -c '%F|%z') && [ "${times%|*}" = 'symbolic link' ] && echo "time ${times#*|}"
+    times=$(with_file "$arg_file" stat -Lc '%y|%z') && [ "${times%|*}" != "${times#*|}" ] && echo "time ${times#*|}"
     case $arg_file in */*) arg_file=${arg_file%/*} ;; *) arg_file= ;; esac
   done
 }
@@ -632,7 +632,7 @@ verb_activate() {
 verb_install() {
   arg_dir=$1 arg_version=$2 arg_command=$3
   is_staged "$arg_dir/releases/$arg_version" || fail "$arg_dir: release $arg_version is not staged"
-  run_operator_command "$login" "$(login_environment; echo "export NATSCTL_PROGRAM=$(quote "$arg_dir/releases/$arg_version/nats-server")")" \
+  run_operator_command "$login" "$(login_environment; echo "export NATSCTL_BINARY=$(quote "$arg_dir/releases/$arg_version/nats-server")")" \
     "$arg_command" >&2 || fail "the install command failed with exit status $?"
   select_release "$arg_dir" "$arg_version"
 }
@@ -640,7 +640,7 @@ verb_install() {
 # UNIT: the unit file without drop-ins
 verb_unit_file() {
   arg_unit=$1
-  at=$(systemctl show -p FragmentPath "$arg_unit") && look "${at#FragmentPath=}" cat || fail "unit $arg_unit not found"
+  at=$(systemctl show -p FragmentPath "$arg_unit") && with_file "${at#FragmentPath=}" cat || fail "unit $arg_unit not found"
 }
 
 # UNIT: the file to edit manually, and natsctl's drop-in
@@ -674,7 +674,7 @@ verb_engine_host() {
     at=${DOCKER_HOST:-$(root engine '' docker --log-level=error context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null)}
   else
     at=${XDG_RUNTIME_DIR-}/podman/podman.sock
-    at=${CONTAINER_HOST:-$(! look "$at" test -S 2>/dev/null || echo "unix://$at")}
+    at=${CONTAINER_HOST:-$(! with_file "$at" test -S 2>/dev/null || echo "unix://$at")}
   fi
   field address "$at"
   for at in "$arg_program" setsid timeout; do command -v "$at" >/dev/null || echo "missing $at"; done
@@ -694,7 +694,7 @@ verb_container_ports() {
 # FILE -> the content of a Compose file
 verb_project_file() {
   arg_file=$1
-  look "$arg_file" cat
+  with_file "$arg_file" cat
 }
 
 # see replace_project_file
@@ -739,7 +739,7 @@ verb_boot() {
   echo "id $(cat /proc/sys/kernel/random/boot_id)"
   { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { root package needs-reboot >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
   [ -z "$arg_unit" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$arg_unit" | sed 's/=/ /'
-  [ -z "$arg_store" ] || { field store "$(look "$arg_store" readlink -m)"; echo "file_system $(look "$arg_store" stat -fc %T 2>/dev/null)"; }
+  [ -z "$arg_store" ] || { field store "$(with_file "$arg_store" readlink -m)"; echo "file_system $(with_file "$arg_store" stat -fc %T 2>/dev/null)"; }
 }
 
 # DIR UNIT -> the version of the program that the unit runs next
@@ -775,7 +775,7 @@ verb_retire() {
 verb_reinstate() {
   arg_unit=$1
   at=$units/$arg_unit.d/90-natsctl-retired.conf
-  ! look "$at" cat 2>/dev/null | grep -q 'was enabled\.' || systemctl enable -- "$arg_unit" 2>/dev/null || exit 1
+  ! with_file "$at" cat 2>/dev/null | grep -q 'was enabled\.' || systemctl enable -- "$arg_unit" 2>/dev/null || exit 1
   operate_as "$manager" remove "$at" && { remove_if_empty "$manager" "${at%/*}"; systemctl daemon-reload; }
 }
 
@@ -825,7 +825,7 @@ verb_log() {
   find_identity "$arg_dir" '' ''
   # The user could not open that file if server.log is newer.
   { [ -n "$line" ] && as_user "$identity" sh -c '[ -f "$1" ] && ! [ "$2" -nt "$1" ] && exec tail -n "$0" -- "$1"' \
-    "$arg_lines" "$line" "$arg_dir/server.log" || look "$arg_dir/server.log" tail -n "$arg_lines"; } 2>/dev/null | tail -c 1000000
+    "$arg_lines" "$line" "$arg_dir/server.log" || with_file "$arg_dir/server.log" tail -n "$arg_lines"; } 2>/dev/null | tail -c 1000000
 }
 
 # UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
@@ -846,7 +846,7 @@ verb_uptime() {
   arg_dir=$1
   grep '^btime ' /proc/stat
   printf '%s\n' "init $(start_ticks 1)" "script $(start_ticks $$)" "now $(date +%s)"
-  read_server "$arg_dir" && look "$arg_dir/server" stat -c "recorded %Y" && printf '%s\n' "pid $recorded" "start $recorded_start"
+  read_server "$arg_dir" && with_file "$arg_dir/server" stat -c "recorded %Y" && printf '%s\n' "pid $recorded" "start $recorded_start"
   :
 }
 
@@ -860,7 +860,7 @@ verb_read() {
   elif [ -z "$identity" ]; then
     find_identity "$arg_dir" "$(find_server "$@")" "$arg_unit"
     if [ -z "$identity" ] && is_shared "$file"; then
-      case $stranger in user*) identity=$(identity_of_user "${stranger#* }") ;; *) identity=65534:65534::0 ;; esac
+      case $other_writer in user*) identity=$(identity_of_user "${other_writer#* }") ;; *) identity=65534:65534::0 ;; esac
     fi
   fi
   echo "identity $identity"

@@ -57,13 +57,13 @@ find_writers() {
   [ -n "$writers" ]
 }
 
-# PATH: true if another user can change the file or its path. Sets `stranger` to one of them: "user 101". Without root, natsctl's own
+# PATH: true if another user can change the file or its path. Sets `other_writer` to one of them: "user 101". Without root, natsctl's own
 # group does not count, since a umask of 002 is common.
 is_shared() {
   find_writers "$1"
-  for stranger in $writers $editors; do
-    is_root || [ "$stranger" != "group:$own_group" ] || continue
-    stranger=$(echo "$stranger" | tr : ' ')
+  for other_writer in $writers $editors; do
+    is_root || [ "$other_writer" != "group:$own_group" ] || continue
+    other_writer=$(echo "$other_writer" | tr : ' ')
     return 0
   done
   return 1
@@ -107,7 +107,7 @@ locate() {
 }
 
 # PATH COMMAND OPTION...: runs a command of op_inspect on the path. If the worker has no access, root or the owner of the path does.
-look() (
+with_file() (
   path=$1 seen=$1
   shift
   case $* in 'readlink -'* | 'ls -'*R* | binaries) ;; *) locate "$path" ;; esac # These print the path.
@@ -118,7 +118,7 @@ look() (
   case $path/ in "${node_directory:-//}"/*) exec_root inspect "$path" "$@" ;; esac
   operate_as "$(owner_of "$path")" inspect "$path" "$@" )
 
-exists() { locate "$1" && [ -e "$seen" ] || { is_root && look "$1" test -e 2>/dev/null; }; } # PATH
+exists() { locate "$1" && [ -e "$seen" ] || { is_root && with_file "$1" test -e 2>/dev/null; }; } # PATH
 
 # DIR: only root or natsctl's user can have written the context, even if somebody else has just created DIR.
 read_context() { root inspect "$1/context" cat 2>/dev/null | sed '/^environment$/,$d'; }
@@ -173,13 +173,13 @@ as_writer() { operate_as "$writer" "$@"; } # OPERATION WORD..., after choose_wri
 
 # CONFIG: a server without a known predecessor runs as natsctl's user. Fails if that would give root to whoever can edit the config.
 check_own_config() {
-  ! is_root || ! is_shared "$1" || refuse "the server's user is unknown, and $stranger can change $1; start the server manually"
+  ! is_root || ! is_shared "$1" || refuse "the server's user is unknown, and $other_writer can change $1; start the server manually"
 }
 
 # natsctl trusts what it finds in the node's directory. Until that exists, somebody else may create it, so it is checked again.
 check_directory() {
   [ -n "$unchecked_directory" ] && is_root || return 0
   ! is_shared "$node_directory" ||
-    refuse "$node_directory can be changed by $stranger, so root cannot use it; set executor.dir to /var/lib/natsctl/{node}"
+    refuse "$node_directory can be changed by $other_writer, so root cannot use it; set executor.dir to /var/lib/natsctl/{node}"
   [ -n "$is_vacant" ] || unchecked_directory=
 }

@@ -26,8 +26,8 @@ const findings::Kind kSupervised(
      .explanation =
          "natsctl restarts a supervised server only through its supervisor. For systemd, set "
          "executor.service to the unit name. For other supervisors, add two commands to the node's "
-         "executor. `install` copies the binary $NATSCTL_PROGRAM to where the supervisor expects "
-         "it, while the old server is still running: `install $NATSCTL_PROGRAM "
+         "executor. `install` copies the binary $NATSCTL_BINARY to where the supervisor expects "
+         "it, while the old server is still running: `install $NATSCTL_BINARY "
          "/usr/local/bin/nats-server`. `start` runs after the old server has exited.\n\nFor "
          "supervisord, `start` is `supervisorctl start nats`. Use `sv up` for runit, `s6-svc -u` "
          "for s6, and `svc -u` for daemontools."});
@@ -100,7 +100,7 @@ void add_lost_attribute(AuditReport& report,
                fmt::format("Run `sudo prlimit --pid $$ --{}` in natsctl's shell.", value));
   } else if (name == "namespace") {
     report.add(
-        kExecutorMismatch,
+        kPlanMismatch,
         fmt::format("The server has its own namespace or root directory ({}), as in a container.",
                     value),
         "Use `executor: { type: docker, container: NAME }`, or run natsctl in that namespace.");

@@ -21,7 +21,7 @@ find_process_record() {
   found=$(listening_user "$2" "$address")
   if [ -n "$found" ]; then address=${found% *}; else found=$(listening_user "$4" "$address"); fi
   user=${user:-${found#* }}
-  [ -n "$user" ] || for user in $(read_context "$5" | sed -n 's/^user \([0-9]*\)$/\1/p') $(look "$6" stat -Lc %u 2>/dev/null) ''; do
+  [ -n "$user" ] || for user in $(read_context "$5" | sed -n 's/^user \([0-9]*\)$/\1/p') $(with_file "$6" stat -Lc %u 2>/dev/null) ''; do
     [ "${user:-0}" = 0 ] || ! has_record "$user" || break
   done
   record_owner=$user
@@ -29,7 +29,7 @@ find_process_record() {
 
 # OWNER NAME SOCKET: the same for a container, which the users of the engine's socket control. Also sets their `group`.
 find_container_record() {
-  record_owner=${1:-$(look "$3" stat -Lc '%u %A %g')} && [ -n "$record_owner" ] || exit 1
+  record_owner=${1:-$(with_file "$3" stat -Lc '%u %A %g')} && [ -n "$record_owner" ] || exit 1
   engine=$(resolve "$3" | cksum) # Two engines of a host may use the same names.
   name=natsctl-container-$2-${engine%% *} user=${record_owner%% *} address=${record_owner%% *} group=''
   case $record_owner in '0 '?????w*) group=${record_owner##* } ;; esac

@@ -113,7 +113,7 @@ report_start() {
     return
   done
   [ -z "$pid" ] || printf '%s\n' "pid $pid" "start $(start_ticks "$pid")"
-  ! exists "$1/job.failed" || look "$1/job.failed" tail -n 5 | sed 's/^/failure /'
+  ! exists "$1/job.failed" || with_file "$1/job.failed" tail -n 5 | sed 's/^/failure /'
 }
 
 # NODE MONITOR_PORT PID START SIGNAL SECONDS USER ATTRIBUTES KIND WORD...: starts a job that stops the process, unless PID is 0, and then
@@ -140,7 +140,7 @@ begin_job() {
   fi
   shift 7
   taken=$(start_detached "$lock" "$log" "start_script=$(quote "$text")" job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$@")
-  [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $taken$([ -z "$log" ] || look "$log" tail -n 3)"
+  [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $taken$([ -z "$log" ] || with_file "$log" tail -n 3)"
 }
 
 # ---- in the job
@@ -160,7 +160,7 @@ run_job() { # PID NODE MONITOR_PORT START SIGNAL SECONDS USER ATTRIBUTES KIND WO
   [ "$kind" != unit ] || { { [ "$1" = reboot ] && reboot_host "$unit"; } || start_unit "$unit"; return; }
   flock 9
   ! exists "$dir/job.failed" || root remove "$dir/job.failed"
-  release=$(look "$dir/current" readlink) || fail "$dir has no active release"
+  release=$(with_file "$dir/current" readlink) || fail "$dir has no active release"
   if [ "$kind" = command ]; then start_by_command; else start_process "$@"; fi
 }
 
@@ -240,7 +240,7 @@ start_process() { # TTL NAME
   ! has_successor "$dir" || return 0
   ! has_server || fail "port $port is in use by process $server, which was started outside this run"
   # The server's user opens the log itself.
-  [ "$(look "$dir/server.log" stat -c %F:%u 2>/dev/null | sed 's/ empty//')" = "regular file:${expected_user:-$own_user}" ] ||
+  [ "$(with_file "$dir/server.log" stat -c %F:%u 2>/dev/null | sed 's/ empty//')" = "regular file:${expected_user:-$own_user}" ] ||
     root write "$dir/server.log" 600 "${expected_user:-$own_user}" </dev/null
   printf %s "$start_script" | become_root="setsid $become_root" launch "$next_attributes" >/dev/null 2>&1 &
   server=$!

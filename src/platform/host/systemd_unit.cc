@@ -33,14 +33,6 @@ const findings::Kind kUnitSettings(
                     "upgrade triggers. User units stop when the user's last session ends, unless "
                     "lingering is enabled."});
 
-const findings::Kind kUnitCommandChanges(
-    {.id = "unit-command-changes",
-     .severity = findings::Severity::risk,
-     .why = "The preflight checks only cover the server's current arguments.",
-     .explanation = "The unit's ExecStart was edited after the server started, so the server will "
-                    "restart with different arguments and possibly a different config file. "
-                    "natsctl does not show the arguments because they may contain passwords."});
-
 const findings::Kind kEnvironmentChanges(
     {.id = "environment-changes",
      .severity = findings::Severity::risk,
@@ -58,14 +50,14 @@ bool contains(const std::string& text, std::string_view part) {
 void check_state(AuditReport& report, const SystemdUnit& unit) {
   const auto& state = unit["LoadState"];
   if (state == "not-found") {
-    report.add(kExecutorMismatch,
+    report.add(kPlanMismatch,
                fmt::format("There is no systemd unit {}.", unit.name),
                "Check executor.service in the plan.");
   } else if (state == "masked" || contains(unit["UnitFileState"], "masked")) {
     report.add(
         kUnitUnusable, "The unit is masked.", fmt::format("Run `{}`.", unit.command("unmask")));
   } else if (state.empty()) {
-    report.add(kExecutorMismatch,
+    report.add(kPlanMismatch,
                "systemd is not responding on the host.",
                "Remove executor.service if the server runs without systemd or in a container.");
   } else if (state != "loaded") {
@@ -156,7 +148,7 @@ void check_arguments(AuditReport& report, const SystemdUnit& unit) {
 
   // If the binaries differ, the unit runs a wrapper, whose arguments cannot be compared.
   if (next.empty() || now.empty() || next.front() != now.front() || next == now) return;
-  report.add(kUnitCommandChanges,
+  report.add(kCommandLineChanges,
              "The unit's arguments differ from those of the running server.",
              fmt::format("Review ExecStart with `{}`.", unit.command("cat")));
 }

@@ -61,15 +61,15 @@ struct UnitBinary {
 
 // Reports problems that prevent replacing the binary with `release`, and side effects that the
 // operator should know about.
-findings::Findings audit_unit_binary(const UnitBinary& program,
+findings::Findings audit_unit_binary(const UnitBinary& binary,
                                      const plan::Node& node,
                                      const plan::Release& release);
 
 // Describes how the binary will be replaced, for Executor::describe_change().
-std::string describe_binary_change(const UnitBinary& program, const plan::Release& release);
+std::string describe_binary_change(const UnitBinary& binary, const plan::Release& release);
 
 // Returns the steps that the operator must take later if the installed binary no longer matches its
 // Debian or RPM package. The sentences omit node and host names so that duplicates can be merged.
-std::vector<std::string> binary_follow_ups(const UnitBinary& program);
+std::vector<std::string> binary_follow_ups(const UnitBinary& binary);
 
 }  // namespace platform

@@ -1,18 +1,18 @@
 # Functions that switch a systemd unit's binary, and its package if it has one, to a different release. They precede host_script.sh,
 # whose helpers they use. unit_binary.h describes the mechanism.
 
-look_at() { # FILE COMMAND OPTION...: like `look`, but FILE may also be the binary of a process
-  case $1 in /proc/*/exe) set -- "$(echo "$1" | cut -d/ -f3)" exe "$2" ${3:+"$3" "$4"} && peek "$@" ;; *) look "$@" ;; esac
+with_binary() { # FILE COMMAND OPTION...: like `with_file`, but FILE may also be the binary of a process
+  case $1 in /proc/*/exe) set -- "$(echo "$1" | cut -d/ -f3)" exe "$2" ${3:+"$3" "$4"} && peek "$@" ;; *) with_file "$@" ;; esac
 }
-size_of() { look_at "$1" stat -Lc %s 2>/dev/null; }
+size_of() { with_binary "$1" stat -Lc %s 2>/dev/null; }
 # openssl is five times as fast.
-digest_of() { locate "$1" && { openssl dgst -sha256 -r "$seen" 2>/dev/null || look_at "$1" cat | sha256sum; } | sed 's/^\\//; s/ .*//'; }
-resolve() { readlink -e "$1" || look "$1" readlink -f; }
-is_staged() { [ -x "$1/nats-server" ] || look "$1/nats-server" test -x; } # RELEASE_DIR
+digest_of() { locate "$1" && { openssl dgst -sha256 -r "$seen" 2>/dev/null || with_binary "$1" cat | sha256sum; } | sed 's/^\\//; s/ .*//'; }
+resolve() { readlink -e "$1" || with_file "$1" readlink -f; }
+is_staged() { [ -x "$1/nats-server" ] || with_file "$1/nats-server" test -x; } # RELEASE_DIR
 
 staged_files() ( # DIR -> the binaries and incomplete uploads in its releases
   locate "$1/releases"
-  is_visible "$seen" || { look "$1/releases" binaries 2>/dev/null | grep -E '/releases/[^/]+/(nats-server|upload-[^/]*)$' | sort; exit; }
+  is_visible "$seen" || { with_file "$1/releases" binaries 2>/dev/null | grep -E '/releases/[^/]+/(nats-server|upload-[^/]*)$' | sort; exit; }
   for at in "$seen"/*/nats-server "$seen"/*/upload-*.part; do [ ! -f "$at" ] || echo "$1/releases${at#"$seen"}"; done )
 
 same() { # FILE FILE: true if both exist and have the same content
@@ -20,23 +20,23 @@ same() { # FILE FILE: true if both exist and have the same content
   command -v cmp >/dev/null || { [ "$(digest_of "$1")" = "$(digest_of "$2")" ]; return; }
   locate "$2"
   if [ ! -r "$seen" ]; then
-    look_at "$1" cat | { look_at "$2" cat | cmp -s - /dev/fd/3; } 3<&0
+    with_binary "$1" cat | { with_binary "$2" cat | cmp -s - /dev/fd/3; } 3<&0
   elif [ -r "$1" ]; then
     cmp -s "$1" "$seen"
   else
-    look_at "$1" cat | cmp -s - "$seen"
+    with_binary "$1" cat | cmp -s - "$seen"
   fi
 }
 
 # DIR FILE -> the staged release that has the content of the file. Nothing until natsctl has taken over the node.
 staged_as() (
-  current=$(look "$1/current" readlink) || exit 1
+  current=$(with_file "$1/current" readlink) || exit 1
   same "$2" "$1/$current/nats-server" && { echo "${current##*/}"; exit 0; }
   staged_files "$1" | while read -r at; do
     [ "${at##*/}" = nats-server ] && same "$2" "$at" </dev/null && at=${at%/*} && echo "${at##*/}" && break
   done | grep . )
 
-is_script() { [ ! -p "$1" ] && [ "$(look "$1" head -c 2 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
+is_script() { [ ! -p "$1" ] && [ "$(with_file "$1" head -c 2 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
 
 is_server_binary() { # PATH; it is not run, since a script would start a server
   case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
@@ -59,11 +59,11 @@ named_program() (
     named=${named% (deleted)}
     # A process can claim any name, and must not make root replace another program.
     [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
-    [ "$(look "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(look "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
+    [ "$(with_file "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(with_file "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
       fail "$named is not a binary"
     echo "$named"
   else
-    look "$1/program" cat 2>/dev/null
+    with_file "$1/program" cat 2>/dev/null
   fi )
 
 program_of() ( named=$(named_program "$1" "$2") && resolve "$named" ) # DIR UNIT -> the same without symbolic links
@@ -74,11 +74,11 @@ unit_binaries() (
   started=$(started_program "$1")
   case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
   if is_server_binary "$started" || ! exists "$started"; then echo "$started"; exit; fi
-  is_script "$started" || ! look "$started" cat | grep -qE 'nats-(server|broker)' || echo "$started"
+  is_script "$started" || ! with_file "$started" cat | grep -qE 'nats-(server|broker)' || echo "$started"
   systemctl cat -- "$1" 2>/dev/null | sed -n 's/^AssertFileIsExecutable=//p'
   property ExecStart "$1" | split_words | while read -r word; do
     echo "$word"
-    case $word in /*) ! is_script "$word" || ! is_reliable "$word" "$2" || look "$word" cat | sed '/^[[:space:]]*#/d' ;; esac
+    case $word in /*) ! is_script "$word" || ! is_reliable "$word" "$2" || with_file "$word" cat | sed '/^[[:space:]]*#/d' ;; esac
   done | split_words | grep -E '^(/.*/)?nats-(server|broker)[^/]*$' | while read -r word; do
     case $word in /*) ;; *) word=$(command -v "$word") || continue ;; esac
     echo "$word"
@@ -99,23 +99,23 @@ find_program() {
 
 # After find_program: true if the unit names a binary, but the server runs a different one. Replacing that would have no effect.
 starts_other_binary() {
-  found=$(echo "$binaries" | while read -r at; do [ -z "$at" ] || ! look "$at" test -f || ! look "$at" test -x || is_script "$at" || resolve "$at"; done 2>/dev/null)
+  found=$(echo "$binaries" | while read -r at; do [ -z "$at" ] || ! with_file "$at" test -f || ! with_file "$at" test -x || is_script "$at" || resolve "$at"; done 2>/dev/null)
   [ -n "$found" ] && ! echo "$found" | grep -qxF "$file"
 }
 
 remember_program() { # DIR UNIT: for the time when the server is stopped
   at=$(named_program "$1" "$2") || return 0
-  [ "$at" = "$(look "$1/program" cat 2>/dev/null)" ] || echo "$at" | root write "$1/program" 644 '' || exit 1
+  [ "$at" = "$(with_file "$1/program" cat 2>/dev/null)" ] || echo "$at" | root write "$1/program" 644 '' || exit 1
 }
 
 # BINARY, after find_program: true if it may take the place of the unit's binary, because nobody else can have modified it
 may_install() {
   is_root || return 0
   # shellcheck disable=SC2046
-  set -- $(look_at "$1" stat -Lc '%u %g %a')
+  set -- $(with_binary "$1" stat -Lc '%u %g %a')
   [ $# = 3 ] || return 1
   [ $((0$3 & 022)) != 0 ] || case $1 in 0 | "$own_user" | "${writer%%:*}") return 0 ;; esac
-  [ "$1 $2 $((0$3 & 022))" = "$(look "$file" stat -Lc '%u %g %a' | { read -r owner group mode && echo "$owner $group $((0$mode & 022))"; })" ]
+  [ "$1 $2 $((0$3 & 022))" = "$(with_file "$file" stat -Lc '%u %g %a' | { read -r owner group mode && echo "$owner $group $((0$mode & 022))"; })" ]
 }
 
 # PID, after find_program: true if a rollback may install the binary of that process. It might run any program of root instead.
@@ -142,8 +142,8 @@ find_versioned_link() {
   while [ -n "$below" ]; do
     link=$link/${below%%/*} below=${below#*/}
     link=${link%/}
-    [ -n "$link" ] && look "$link" test -L || continue
-    [ $((links += 1)) -le 40 ] && link_target=$(look "$link" readlink) || return 1
+    [ -n "$link" ] && with_file "$link" test -L || continue
+    [ $((links += 1)) -le 40 ] && link_target=$(with_file "$link" readlink) || return 1
     case /$link_target/ in *[!0-9]"$1"[!0-9]*) return 0 ;; esac
     case $link_target in /*) link='' ;; *) link=${link%/*} ;; esac
     below=$link_target/$below
@@ -153,7 +153,7 @@ find_versioned_link() {
 
 # Whatever else is reached through the link, such as a config or data, would be lost to the server if the link moved.
 has_only_program() { # DIRECTORY
-  look "$1/" ls -AR1p | awk -v program="${file##*/}" '
+  with_file "$1/" ls -AR1p | awk -v program="${file##*/}" '
     function end_directory() { if (is_empty) others++; is_empty = 0 }
     /^\/.*:$/ { end_directory(); is_empty = 1; next }
     $0 == "" { next }
@@ -179,13 +179,13 @@ can_move_link() {
   next_file=$next_file/$below
   next_file=${next_file%/}
   [ -n "$distrust" ] || ! find_writers "$next_file" || return 1
-  next_file=$(look "$next_file" readlink -m) && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
+  next_file=$(with_file "$next_file" readlink -m) && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
     may_create "${link%/*}/" && may_create "${next_file%/*}/"
 }
 
 make_directory_like() { # MODEL DIRECTORY
   ! exists "$2/" || return 0
-  make_directory_like "${1%/*}" "${2%/*}" && as_writer directory "$2" "$(look "$1" stat -c %a)" "$(look "$1" stat -c %u:%g)" || exit 1
+  make_directory_like "${1%/*}" "${2%/*}" && as_writer directory "$2" "$(with_file "$1" stat -c %a)" "$(with_file "$1" stat -c %u:%g)" || exit 1
 }
 
 # FILE, after can_move_link: the old release stays where it is, and one rename of the link selects the new one
@@ -242,19 +242,19 @@ apt_offer() (
   echo "$changes" | awk -v own="$1" '$1 ~ /^(Inst|Conf|Remv|Purg)$/ && $2 != own { exit 1 }' && echo "$1=$version" )
 
 download() { root remove "$2" 2>/dev/null; root download "$@"; } # PACKAGE=VERSION WORK
-server_in() { look "$1/files" binaries | awk -F/ -v name="${listed##*/}" '$NF == name { print; exit }'; } # WORK
-package_field() { look "$1/package.deb" cat 2>/dev/null | dpkg-deb -f /dev/stdin "$2"; } # RELEASE_DIR NAME
+server_in() { with_file "$1/files" binaries | awk -F/ -v name="${listed##*/}" '$NF == name { print; exit }'; } # WORK
+package_field() { with_file "$1/package.deb" cat 2>/dev/null | dpkg-deb -f /dev/stdin "$2"; } # RELEASE_DIR NAME
 
 # UNIT WORK: true if the unit would still find its program after the installation. A package may move it, and update its own unit.
 unit_survives() {
   exists "$2/files$listed" || exists "$2/files/usr$listed" && return
   case $(property FragmentPath "$1") in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
-  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && look "$2/files" ls -R | grep -qxF "$1"
+  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && with_file "$2/files" ls -R | grep -qxF "$1"
 }
 
 # RELEASE_DIR UNIT PACKAGE=VERSION: stages the binary of the package, and the package itself for the activation
 stage_package() {
-  ! is_staged "$1" || [ "$(look "$1/package" cat 2>/dev/null)" != "$3" ] || return 0
+  ! is_staged "$1" || [ "$(with_file "$1/package" cat 2>/dev/null)" != "$3" ] || return 0
   work=$1/download
   if download "$3" "$work"; then
     binary=$(server_in "$work")
@@ -341,8 +341,8 @@ install_release() {
 keeps_attributes() {
   [ -z "$(getcap "$file" 2>/dev/null)" ] || return 1
   [ "${writer%%:*}" != "${identity%%:*}" ] || return 0
-  case $(look "$file" stat -c %A) in *x | '') return 0 ;; esac
-  case :${writer#*:} in *[:,]"$(look "$file" stat -c %g)"[:,]*) ;; *) false ;; esac
+  case $(with_file "$file" stat -c %A) in *x | '') return 0 ;; esac
+  case :${writer#*:} in *[:,]"$(with_file "$file" stat -c %g)"[:,]*) ;; *) false ;; esac
 }
 
 # DIR UNIT VERSION: prints what unit_binary.h needs. VERSION is the planned release, or empty.
@@ -359,7 +359,7 @@ describe_program() {
   fi
   [ -z "$(property RootDirectory "$2")$(property RootImage "$2")" ] || echo "own_root yes"
   is_root && echo "root yes"
-  echo "free $(look "${file%/*}/" df -Pk | awk 'NR == 2 {print $4}')"
+  echo "free $(with_file "${file%/*}/" df -Pk | awk 'NR == 2 {print $4}')"
   echo "bytes $(size_of "$file")"
   if pid=$(main_pid "$2"); then
     echo "installed $(version_line "$file")"

@@ -178,7 +178,7 @@ Result<void> KubernetesExecutor::activate(const std::string& version) {
   return client_.write_record([&](PodRecord& record) { record.active = version; });
 }
 
-Result<plan::fs::path> KubernetesExecutor::program(const std::string& version) {
+Result<plan::fs::path> KubernetesExecutor::binary_path(const std::string& version) {
   return plan::fs::path(kImagePrefix + TRY(staged_image(version)));
 }
 

@@ -33,9 +33,9 @@ std::unique_ptr<Executor> make_pod_executor(const plan::Node& node) {
 }
 
 findings::Finding pod_not_running(const plan::Node& node) {
-  return kExecutorMismatch.at(node.name,
-                              "A server is responding, but the node's Pod is not running.",
-                              "Check executor.pod and the node's addresses in the plan.");
+  return kPlanMismatch.at(node.name,
+                          "A server is responding, but the node's Pod is not running.",
+                          "Check executor.pod and the node's addresses in the plan.");
 }
 
 // Finds the binary by name, not by PID, because the containers of the official Helm chart share a

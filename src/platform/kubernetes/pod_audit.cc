@@ -99,7 +99,7 @@ void check_pod_stop(AuditReport& report,
                "The Pod has no preStop hook that starts lame duck mode.",
                "Add a preStop hook that runs [nats-server, -sl=ldm=/var/run/nats/nats.pid].");
     if (node.pid_file.empty() && spec["shareProcessNamespace"].boolean()) {
-      report.add(kExecutorMismatch,
+      report.add(kPlanMismatch,
                  "The Pod's containers share a process namespace, so the server's PID is unknown.",
                  "Set the node's pid_file in the plan, for example to /var/run/nats/nats.pid.");
     }

@@ -151,18 +151,18 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   if (pod) return findings::Findings();
   if (pod.error().code != ErrorCode::refused) return pod.error();
   return findings::Findings{
-      kTempNodeRefused.at(node_.name,
-                          pod.error().what + ".",
-                          "Make sure that quotas and admission policies allow one more Pod with "
-                          "the same spec as the StatefulSet's Pods.")};
+      kTempNodeNotCreated.at(node_.name,
+                             pod.error().what + ".",
+                             "Make sure that quotas and admission policies allow one more Pod with "
+                             "the same spec as the StatefulSet's Pods.")};
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
   // An image that is staged for the copied Pod has already passed its trial.
   const auto image = release.image.empty() ? TRY(set()).image : release.image;
-  const auto known = model_.program(release.version);
+  const auto known = model_.binary_path(release.version);
   if (!known || known->string() != kImagePrefix + image) TRY(model_.stage(release));
-  const auto staged = TRY(model_.program(release.version)).string();
+  const auto staged = TRY(model_.binary_path(release.version)).string();
   auto pod_record = TRY(record());
   pod_record.releases[release.version] = staged.substr(std::string_view(kImagePrefix).size());
   return write_record(pod_record);
@@ -173,7 +173,7 @@ Result<void> TemporaryPodExecutor::adopt(const std::string&) {
 }
 
 Result<void> TemporaryPodExecutor::activate(const std::string& version) {
-  TRY(program(version));
+  TRY(binary_path(version));
   auto pod_record = TRY(record());
   if (pod_record.active == version) return {};
   pod_record.active = version;
@@ -184,7 +184,7 @@ Result<void> TemporaryPodExecutor::restart(const RestartSpec&) {
   return pod_error("a temporary Pod cannot be restarted");
 }
 
-Result<plan::fs::path> TemporaryPodExecutor::program(const std::string& version) {
+Result<plan::fs::path> TemporaryPodExecutor::binary_path(const std::string& version) {
   const auto pod_record = TRY(record());
   const auto staged = pod_record.releases.find(version);
   if (staged != pod_record.releases.end()) return plan::fs::path(kImagePrefix + staged->second);

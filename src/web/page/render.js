@@ -102,8 +102,8 @@ function renderAttention() {
     run.cause && isHeld && card("held", "Why the run is on hold", el("p", {}, run.cause)),
     run.cause && !isHeld && card("failed", "What went wrong",
       conditions, conditions ? el("details", {}, el("summary", { class: "hint" }, "Full error message"), message) : message),
-    run.left.length + run.commands.length > 0 && card("", "What to do next", el("ul", {},
-      run.left.map((text) => el("li", {}, text)),
+    run.follow_ups.length + run.commands.length > 0 && card("", "What to do next", el("ul", {},
+      run.follow_ups.map((text) => el("li", {}, text)),
       run.commands.map(({ purpose, command }) => el("li", {}, `${purpose}:`, el("code", { class: "command" }, command))))),
     accepted.length > 0 && card("undone", "Accepted risks", shortList(accepted.map(finding))),
   ]);

@@ -97,12 +97,12 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
 
   Result<void> activate(const std::string& version) override {
     TRY(change_unless_rejected());
-    host_.next_binary = TRY(program(version));
+    host_.next_binary = TRY(binary_path(version));
     host_.active_release = version;
     return {};
   }
 
-  Result<fs::path> program(const std::string& version) override {
+  Result<fs::path> binary_path(const std::string& version) override {
     TRY(reach());
     if (!fs::exists(staged(version)))
       return Error(ErrorCode::not_found, "release " + version + " is not staged");

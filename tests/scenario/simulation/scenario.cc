@@ -242,7 +242,7 @@ void Scenario::check_quorum_without(const Host& host) {
   if (!accepted_.mentions(cluster::kJetStreamApiOffline.id))
     require_quorum("the meta group", world().jetstream.peers, [](const Host&) { return true; });
   for (const auto& stream : world().jetstream.streams) {
-    const auto& risk = stream.storage == "memory" && stream.replicas == 1 ? cluster::kStreamLost
+    const auto& risk = stream.storage == "memory" && stream.replicas == 1 ? cluster::kMemoryOnlyData
                                                                           : cluster::kStreamOffline;
     // A stream that an application creates during a run does not stop that run.
     const bool is_new = world().clock.wall() - *base::parse_time(stream.created) < 24h;
@@ -337,7 +337,7 @@ void Scenario::check_end(const Words& command, int changes) {
   if (only_reads || last_.exit_code != 0 ||
       !has_any(command, "upgrade restart reload replace resume"))
     return;
-  if (holds({"output", "is back in service"}) && holds({"output", "is still paused"})) return;
+  if (holds({"output", "has recovered"}) && holds({"output", "is still paused"})) return;
   // What a run cannot undo, it names, and leaves on record for the next run.
   const bool names_leftovers = holds({"output", "Additional replicas remain"});
   std::set<std::string> versions;

@@ -70,7 +70,7 @@ void ContainerCluster::write_plan(const fs::path& archive, bool with_temp_node) 
                                     "shop-a,shop-b,shop-c",
                                     "--socket",
                                     engine_.socket().string(),
-                                    "--release",
+                                    "--to",
                                     new_server().version,
                                     "--image",
                                     image_of(new_server()),

@@ -154,11 +154,11 @@ TEST_SUITE("exec: containers") {
     a_restart_is_waited_for("podman");
   }
 
-  TEST_CASE("Docker tells a crash from a restart") {
+  TEST_CASE("the Docker executor distinguishes a crash from a restart") {
     check_exits("docker");
   }
 
-  TEST_CASE("Podman tells a crash from a restart") {
+  TEST_CASE("the Podman executor distinguishes a crash from a restart") {
     check_exits("podman");
   }
 }

@@ -25,7 +25,7 @@ using support::old_server;
 void discover_and_check(Natsctl& natsctl, std::vector<std::string> words) {
   const auto plan = (natsctl.dir() / "plan.yaml").string();
   words.insert(words.end(),
-               {"--release", new_server().version, "--image", image_of(new_server()), "-o", plan});
+               {"--to", new_server().version, "--image", image_of(new_server()), "-o", plan});
   const auto found = natsctl.run(words);
   REQUIRE_MESSAGE(found.exit_code == 0, found.text);
   auto text = *base::read_file(plan);
@@ -33,7 +33,7 @@ void discover_and_check(Natsctl& natsctl, std::vector<std::string> words) {
   const auto check = natsctl.run({"check", plan});
   REQUIRE_MESSAGE(check.exit_code == 0, check.text);
   text = text.substr(0, text.find("\npolicy:")) +
-         "\npolicy: { playbook: rolling, drain: { duration: 30s, grace: 1s }, gates: { stable_for: "
+         "\npolicy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: "
          "500ms, "
          "timeout: 60s } }\n";
   REQUIRE(base::write_file(plan, text));
@@ -182,7 +182,7 @@ TEST_SUITE("rehearsal: small deployments in containers") {
       CHECK(cluster.image_now(name).find(image_of(old_server())) != std::string::npos);
   }
 
-  TEST_CASE("the unit of a Podman container tells a crash from a restart") {
+  TEST_CASE("the unit of a Podman container distinguishes a crash from a restart") {
     const PodmanUnits cluster;
     plan::Node node{.name = "a", .executor = cluster.hosts.ssh("h1")};
     node.executor.type = "podman";

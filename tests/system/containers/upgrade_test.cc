@@ -206,7 +206,7 @@ TEST_SUITE("rehearsal: containers") {
       ContainerCluster cluster(engine, "SIGUSR2");
       cluster.write_plan(cluster.archive_of(new_server()), true);
       const auto done =
-          cluster.natsctl.run({"rehearse", cluster.plan(), "--accept", "foreign-binary"});
+          cluster.natsctl.run({"rehearse", cluster.plan(), "--accept", "untrusted-binary"});
       CAPTURE(done.text);
       CHECK(done.exit_code == 0);
       CHECK(done.has("downloading"));  // the official release comes first, but is out of reach
@@ -295,7 +295,7 @@ TEST_SUITE("rehearsal: containers") {
     const auto clients = old_clients();
     cluster.remove_old_user();
     const auto failed = cluster.natsctl.run(
-        {"upgrade", cluster.plan(), "--yes", "--accept", "config-change:authorization"});
+        {"upgrade", cluster.plan(), "--yes", "--accept", "disruptive-config-change:authorization"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures from 3 clients"), failed.text);
     // The old image would load the same edited config, so reverting would not help.

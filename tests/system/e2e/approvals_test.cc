@@ -114,8 +114,7 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
     e2e::Testbed testbed(options);
     testbed.up();
     const support::ScriptedServer webhook;
-    const support::ScopedVariable url("CHAT_URL", webhook.url());
-    testbed.change_plan("policy:", "notify: { url_env: CHAT_URL }\npolicy:");
+    const support::ScopedVariable url("NATSCTL_NOTIFY", webhook.url());
     auto terminal =
         testbed.natsctl_on_terminal({"upgrade", "--yes", testbed.plan(), "--approve", "each-node"});
     terminal.type("n\n");

@@ -64,8 +64,8 @@ TEST_SUITE("e2e: check") {
       const auto result = testbed.natsctl({"check", testbed.plan()});
       CAPTURE(result.text);
       CHECK(result.exit_code == 3);
-      CHECK(support::finds(result.text, "stream-lost", "APP/ORDERS/FORGETFUL"));
-      CHECK(support::finds(result.text, "stream-lost", "APP/ORDERS/*"));  // the ephemeral one
+      CHECK(support::finds(result.text, "memory-only-data", "APP/ORDERS/FORGETFUL"));
+      CHECK(support::finds(result.text, "memory-only-data", "APP/ORDERS/*"));  // the ephemeral one
       CHECK_FALSE(result.has("SAFE"));
       CHECK(support::finds(result.text, "leaders-not-moved", "SHOP"));
       CHECK_FALSE(support::finds(result.text, "leaders-not-moved", "APP"));

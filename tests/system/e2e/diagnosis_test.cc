@@ -128,7 +128,7 @@ TEST_SUITE("diagnosis") {
     CHECK(wait_for_state(testbed, "JetStream off").has("D has disabled JetStream"));
 
     const auto too_early = testbed.natsctl({"restart", "--yes", testbed.plan()});
-    CHECK_MESSAGE(too_early.has("store-disk-full"), too_early.text);
+    CHECK_MESSAGE(too_early.has("disk-full"), too_early.text);
 
     (*disk)->free_space();
     const auto check = testbed.natsctl({"check", testbed.plan()});
@@ -139,7 +139,7 @@ TEST_SUITE("diagnosis") {
       CHECK(testbed.starts(node, options.from.version) == 2);
   }
 
-  TEST_CASE("a server above its storage limit is full until a reload raises the limit") {
+  TEST_CASE("a server above its storage limit is reported until a reload raises the limit") {
     auto options = diagnosed_cluster();
     options.accepted = {"stream-unhealthy:ORDERS"};  // full servers may elect no leader
     SUBCASE("with restarts") {}

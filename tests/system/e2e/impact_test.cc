@@ -64,7 +64,7 @@ TEST_SUITE("e2e: impact") {
                     "export {{ deny: ['$NRG.*.{0}'] }} }}, /\n",
                     group));
     const auto result =
-        testbed.natsctl({"upgrade", "--yes", "--accept", "skip-releases", testbed.plan()});
+        testbed.natsctl({"upgrade", "--yes", "--accept", "series-skipped", testbed.plan()});
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::failed_and_rolled_back));
     CHECK(result.has("cannot rejoin stream $G/ORDERS"));
@@ -115,7 +115,7 @@ TEST_SUITE("e2e: impact") {
     std::swap(options.from, options.to);
     const e2e::Testbed testbed(options);
     testbed.up();
-    testbed.accept({"skip-releases", "no-rollback"});
+    testbed.accept({"series-skipped", "no-rollback"});
     net::ConnectSettings settings;
     settings.servers = base::split(testbed.urls(), ',');
     settings.name = "console";

@@ -96,7 +96,7 @@ TEST_SUITE("e2e: jetstream") {
     JetStreamClient client(cluster.urls);
     client.make_stream("WORK", 3, R"({"retention":"workqueue"})");
     client.make_consumer("WORK", "WORKER", R"({"ack_wait":1000000000})");
-    cluster.testbed->accept({"skip-releases"});
+    cluster.testbed->accept({"series-skipped"});
     net::ConnectSettings settings;
     settings.servers = cluster.urls;
     const auto opened = net::NatsConnection::open(settings);
@@ -135,11 +135,11 @@ TEST_SUITE("e2e: jetstream") {
     const auto refused = cluster.upgrade();  // the loss of CACHE is not accepted yet
     CHECK_MESSAGE(refused.exit_code == 3, refused.text);
     CHECK(support::finds(refused.text, "short-outage", "$G/SINGLE"));
-    CHECK(support::finds(refused.text, "stream-lost", "$G/CACHE"));
+    CHECK(support::finds(refused.text, "memory-only-data", "$G/CACHE"));
     // This test creates no mirror, and publishes without headers.
     cluster.testbed->accept({"stream-offline:SINGLE",  // once the applications are connected
-                             "stream-lost:CACHE",
-                             "skip-releases",
+                             "memory-only-data:CACHE",
+                             "series-skipped",
                              "no-rollback",
                              "duplicate-messages"});
 
@@ -164,7 +164,8 @@ TEST_SUITE("e2e: jetstream") {
           line == "2.10"
               ? fmt::format("after; stream $G/CACHE: last sequence was {}, now 0\n", kMessages)
               : std::string(
-                    "after; stream $G/CACHE was not verified because stream-lost was accepted\n");
+                    "after; stream $G/CACHE was not verified because memory-only-data was "
+                    "accepted\n");
       CHECK(report.find(reported) != std::string::npos);
     }
     const int taken = traffic.finish();

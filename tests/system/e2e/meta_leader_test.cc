@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/meta_leader.h"
+#include "actions/jetstream/meta_leader.h"
 
 #include "base/files.h"
 #include "base/text.h"
@@ -136,7 +136,7 @@ TEST_SUITE("e2e: meta leader") {
       "slow: without a system account user anywhere, natsctl moves clients and leaders itself") {
     const Testbed testbed(three_with_jetstream("2.10", "newest"));
     testbed.change_plan("use: always", "use: auto");
-    testbed.accept({"skip-releases"});
+    testbed.accept({"series-skipped"});
     testbed.up();
     std::vector<std::unique_ptr<net::NatsConnection>> clients;
     for (int i = 0; i < 12; ++i) {

@@ -44,7 +44,7 @@ std::vector<std::string> urls_of(const Testbed& testbed) {
   return urls;
 }
 
-// Returns the IDs and subjects of the problems that the command prints: "config-change:listen".
+// Returns the IDs and subjects of the problems that the command prints: "disruptive-config-change:listen".
 // Checks that it is refused before any server is changed.
 support::Ids refusals_of(const Testbed& testbed, const std::vector<std::string>& words) {
   const auto ids = testbed.server_ids();
@@ -110,7 +110,7 @@ TEST_SUITE("e2e: next start") {
         base::run_command({{"fallocate", "-l", "150M", testbed.path("jetstream/D/filler")}});
     REQUIRE((filled && filled->ok()));
     const auto found = refusals_of(testbed, {"upgrade", "--yes", testbed.plan()});
-    CHECK(found.contains("store-disk-full:D"));
+    CHECK(found.contains("disk-full:D"));
     CHECK(found.contains("storage-limit:D"));
   }
 }

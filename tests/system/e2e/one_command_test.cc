@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "a binary that differs from release.sha256 is
       testbed.file("wrong", "#!/bin/sh\ntouch " + testbed.path("ran").string() + "\n");
   std::filesystem::permissions(wrong, std::filesystem::perms::owner_all);
   const auto saved = testbed.path("saved.yaml").string();
-  run(with_url({"check", "--binary", next.binary, "--save", saved}));
+  run(with_url({"discover", "--binary", next.binary, "-o", saved}));
   auto plan = *base::read_file(saved);
   plan.insert(plan.find("  binary:"), "  sha256: " + *base::sha256_of_file(next.binary) + "\n");
   testbed.file("saved.yaml", plan);
@@ -226,10 +226,10 @@ TEST_CASE("slow: a JetStream cluster goes from 2.9 through 2.10 to the newest re
   Words upgrade = {"upgrade", testbed.plan(), "--via", "2.10", "--yes"};
   const auto refused = cluster.run(upgrade, 3);
   CHECK(support::finds(refused.text, "no-rollback"));
-  CHECK(support::finds(refused.text, "skip-releases"));
+  CHECK(support::finds(refused.text, "series-skipped"));
   CHECK(cluster.runs(options.from.version));
 
-  upgrade.insert(upgrade.end(), {"--accept", "no-rollback,skip-releases"});
+  upgrade.insert(upgrade.end(), {"--accept", "no-rollback,series-skipped"});
   CHECK(cluster.run(upgrade).has("runs " + middle.version));
   CHECK(cluster.runs(newest.version));
 }

@@ -97,7 +97,7 @@ TEST_CASE("resume and journal --follow both show the live view") {
   CHECK(other.output().find("[interrupted]") != std::string::npos);
 }
 
-TEST_CASE("a reader that blocks stdout does not delay the run, and gets every event later") {
+TEST_CASE("a blocked stdout does not delay the run, and receives every event later") {
   const auto options = e2e::quick();
   e2e::Testbed testbed(options);
   testbed.up();

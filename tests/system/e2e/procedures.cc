@@ -76,7 +76,7 @@ TestbedOptions config_of(const Trial& trial, const support::Authority& authority
   config.stable_for = base::format_duration(trial.stable_for);
   config.gate_timeout = "2m";
   config.jetstream = trial.jetstream;
-  if (trial.jetstream) config.accepted = {"skip-releases"};
+  if (trial.jetstream) config.accepted = {"series-skipped"};
   if (trial.system_account) {
     config.users = trial.accounts.empty() ? two_accounts() : trial.accounts;
     config.plan = "system_auth: { user: sys, password_file: sys.password }\n";

@@ -128,7 +128,7 @@ TEST_SUITE("e2e: rehearse") {
     std::filesystem::create_directories(testbed.path("tmp"));
     const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
     const auto running =
-        testbed.start_natsctl({"rehearse", testbed.plan(), "--accept", "skip-releases"});
+        testbed.start_natsctl({"rehearse", testbed.plan(), "--accept", "series-skipped"});
     std::vector<std::string> urls;
     support::eventually(
         "the upgrade of the sandbox begins",
@@ -211,7 +211,7 @@ TEST_SUITE("e2e: rehearse") {
     TestbedOptions setup;
     setup.from = Release::real("2.10");
     setup.to = Release::real("newest");
-    setup.accepted = {"skip-releases"};
+    setup.accepted = {"series-skipped"};
     const Testbed testbed(setup);
     testbed.up();
     testbed.file("B.conf", testbed.config_of("B") + "max_paylod: 2MB\n");
@@ -272,7 +272,7 @@ TEST_SUITE("e2e: rehearse") {
 
     // With access to the cluster, and followed by an upgrade.
     const auto upgraded =
-        rehearse(change, {"--binary", setup.to.binary, "--accept", "skip-releases"});
+        rehearse(change, {"--binary", setup.to.binary, "--accept", "series-skipped"});
     CHECK_MESSAGE(upgraded.exit_code == 0, upgraded.text);
     CHECK(upgraded.has("has loaded the new config"));
     CHECK(upgraded.has("is running " + setup.to.version));
@@ -287,7 +287,7 @@ TEST_SUITE("e2e: rehearse") {
     const support::ScopedVariable url("NATSCTL_NOTIFY", webhook.url());
     const auto touch = "touch " + testbed.path("touched").string();
     testbed.change_plan("policy:", "hooks: { before_node: '" + touch + "' }\npolicy:");
-    auto text = *base::read_file(support::in_project("playbooks/rolling.yaml"));
+    auto text = *base::read_file(support::in_project("playbooks/upgrade.yaml"));
     text.insert(text.find("  - stage-release"), "  - run-command: { command: '" + touch + "' }\n");
     const auto result = testbed.natsctl(
         {"rehearse", testbed.plan(), "--playbook", testbed.file("mine.yaml", text)});
@@ -369,7 +369,7 @@ TEST_SUITE("e2e: rehearse") {
       testbed.up();
       fill(testbed);
       testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
-      testbed.accept({"stream-offline:SINGLE", "stream-lost:CACHE", "skip-releases"});
+      testbed.accept({"stream-offline:SINGLE", "memory-only-data:CACHE", "series-skipped"});
       testbed.change_plan("use: always", "use: never");
       const auto ids = testbed.server_ids();
       const auto taken =

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "upgrade/release_path.h"
+#include "commands/release_path.h"
 
 #include "release/complete_releases.h"
 #include "tests/support/release_server.h"
@@ -20,8 +20,8 @@ struct PathFixture {
     plan.release.mirror = mirror.url();
   }
 
-  upgrade::ReleasePath choose() const {
-    return upgrade::choose_path(plan, facts, [&](const plan::Release& release) {
+  commands::ReleasePath choose() const {
+    return commands::choose_path(plan, facts, [&](const plan::Release& release) {
       if (release.version != missing) return findings::Findings();
       return findings::Findings{release::kReleaseUnavailable.at({}, "It is missing.")};
     });
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(PathFixture, "an unavailable series is reported, and skipping 
   }
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.10.29", "2.12.6", "2.14.7", "2.15.1"});
-  CHECK(support::problem_ids(path.findings) == support::Ids{"skip-releases"});
+  CHECK(support::problem_ids(path.findings) == support::Ids{"series-skipped"});
   CHECK(path.omissions.starts_with("skipping 2.11.17: "));
 }
 
@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(PathFixture,
   plan.release.via = Versions{"2.11.9"};
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.11.9", "2.15.1"});
-  CHECK(support::problem_ids(path.findings) == support::Ids{"skip-releases"});
+  CHECK(support::problem_ids(path.findings) == support::Ids{"series-skipped"});
 
   plan.release.via->clear();
   CHECK(versions_of(choose()) == Versions{"2.15.1"});
@@ -97,7 +97,7 @@ TEST_CASE_FIXTURE(PathFixture, "a given path with a missing or too new release i
   CHECK(support::problem_ids(choose().findings) == support::Ids{"release-unavailable"});
 
   plan.release.via = Versions{"2.16.0"};
-  CHECK(support::problem_ids(choose().findings) == support::Ids{"wrong-path"});
+  CHECK(support::problem_ids(choose().findings) == support::Ids{"invalid-upgrade-path"});
 }
 
 TEST_CASE_FIXTURE(PathFixture, "a series and `latest` resolve to their newest stable release") {

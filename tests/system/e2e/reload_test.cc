@@ -229,7 +229,7 @@ TEST_CASE("a client lockout is reported in advance, or stops the run after the f
   const auto third = servers.connect("app:first-word", "D");
   servers.edit("new/", "first-word", "second-word");
   const auto named = servers.reload_new();
-  check_refused(named, "config-change");
+  check_refused(named, "disruptive-config-change");
   CHECK(named.has("till"));
   servers.edit("", "first-word", "second-word");
   const auto times = servers.load_times();
@@ -259,9 +259,9 @@ TEST_CASE("slow: a leaf node that would be locked out is reported") {
     servers.edit("new/", "[", "[ ");
     check_succeeded(servers.reload_new());
     servers.edit("new/", "first-word", "second-word");
-    check_refused(servers.reload_new(), "config-change");
+    check_refused(servers.reload_new(), "disruptive-config-change");
     servers.edit("", "user: app", "user: other");
-    check_refused(servers.reload(), "config-change");
+    check_refused(servers.reload(), "disruptive-config-change");
   }
 }
 
@@ -273,17 +273,17 @@ TEST_CASE_FIXTURE(
   servers.edit("", "", "debug: false");
   CHECK_FALSE(servers.reload().has("all at once"));
   servers.edit("new/", "password: first-word", "password: second-word");
-  check_refused(servers.reload_new(), "route-logins-differ");
+  check_refused(servers.reload_new(), "route-credentials-differ");
   servers.edit("new/", "first-word", "second-word");
   testbed.file("new/D.conf", base::replace_all(servers.config("D"), "first-word", "third-word"));
   const auto undone =
-      servers.reload({"--config", servers.new_configs(), "--accept", "route-logins-differ"});
+      servers.reload({"--config", servers.new_configs(), "--accept", "route-credentials-differ"});
   CHECK_MESSAGE(support::ended_with(undone, run::Reason::step_failed), undone.text);
   CHECK(servers.all_have("remotes", 2));
   CHECK(servers.config("A").find("second-word") == std::string::npos);
 
   servers.edit("", "first-word", "second-word");
-  check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "route-login-rejected");
+  check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "route-auth-rejected");
   const auto applied = servers.reload();
   check_succeeded(applied);
   CHECK(applied.has("all at once"));
@@ -373,16 +373,16 @@ TEST_CASE("slow: an encryption change is an error only if the store could not be
           servers.reload({"--config", servers.new_configs(), "--dry-run"}).text);
     };
     CHECK_FALSE(ids_with("cipher: " + cipher, cipher == "aes" ? "cipher: chacha" : "cipher: aes")
-                    .contains("store-locked"));
+                    .contains("wrong-store-key"));
     if (cipher == "chacha") continue;  // it has been opened, and the rest does not depend on it
-    CHECK(ids_with("first-word", "second-word").contains("store-locked"));
-    CHECK(ids_with("first-word", "second-word, prev_key: first-word").contains("store-locked"));
-    CHECK(ids_with("key: first-word,", "").contains("encryption-key-missing"));
+    CHECK(ids_with("first-word", "second-word").contains("wrong-store-key"));
+    CHECK(ids_with("first-word", "second-word, prev_key: first-word").contains("wrong-store-key"));
+    CHECK(ids_with("key: first-word,", "").contains("wrong-store-key"));
     CHECK(ids_with("cluster {", "# cluster {").contains("streams-orphaned"));
     servers.edit("", "first-word", "second-word");
     const auto refused =
         testbed.natsctl({"restart", "--yes", "--accept", "config-edited", testbed.before()});
-    check_refused(refused, "store-locked");
+    check_refused(refused, "wrong-store-key");
     CHECK_FALSE(refused.has("-word"));
     const auto unreadable = testbed.path("jetstream/A/jetstream/$G/streams/ORDERS/meta.key");
     fs::remove(unreadable);
@@ -402,7 +402,7 @@ TEST_CASE("a standalone server with streams is not allowed to join a cluster or 
   testbed.up();
   e2e::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
   servers.edit("new/", "jetstream/A", "other/A");
-  check_refused(servers.reload_new(), "store-lost");
+  check_refused(servers.reload_new(), "store-not-persistent");
   servers.edit("", "# cluster {", "cluster {");
   check_refused(servers.reload(), "streams-orphaned");
   check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "streams-orphaned");
@@ -528,9 +528,9 @@ TEST_CASE("JetStream is enabled on a running cluster, even if the first run is k
   client.make_stream("ORDERS", 3);
 
   servers.edit("", "jetstream {", "# jetstream {");
-  check_refused(servers.reload({"--accept", "config-change"}), "jetstream-in-use");
+  check_refused(servers.reload({"--accept", "disruptive-config-change"}), "jetstream-in-use");
   client.api("STREAM.DELETE.ORDERS");
-  check_succeeded(servers.reload({"--accept", "config-change"}));
+  check_succeeded(servers.reload({"--accept", "disruptive-config-change"}));
   CHECK(testbed.varz("A")["jetstream"].fields().empty());
 }
 

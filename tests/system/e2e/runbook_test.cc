@@ -63,7 +63,7 @@ TEST_SUITE("e2e: runbook") {
     options.to = support::Release::real("newest");
     options.jetstream = true;
     options.gate_timeout = "60s";
-    options.accepted = {"skip-releases", "no-rollback", "duplicate-messages"};
+    options.accepted = {"series-skipped", "no-rollback", "duplicate-messages"};
     options.users =
         "accounts { APP { jetstream: enabled, users: [ { user: app, password: app } ] }\n"
         "  SHOP { jetstream: enabled, users: [ { user: shop, password: shop } ] } }\n"

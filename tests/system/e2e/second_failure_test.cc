@@ -66,7 +66,7 @@ TEST_SUITE("e2e: a second failure") {
 
   TEST_CASE_FIXTURE(
       UpgradeAfterFirstServer,
-      "an operator's restart of an upgraded server is reported, and the run goes on") {
+      "an operator's restart of an upgraded server is reported, and the run continues") {
     stop("A", SIGINT);
     testbed.manual_start("A", options.to.binary);
     const auto result = finish();
@@ -76,7 +76,7 @@ TEST_SUITE("e2e: a second failure") {
   }
 
   TEST_CASE_FIXTURE(UpgradeAfterFirstServer,
-                    "a crash of an unchanged server is reported, and the run goes on") {
+                    "a crash of an unchanged server is reported, and the run continues") {
     stop("D", SIGKILL);
     testbed.manual_start("D", options.from.binary);
     const auto result = finish();

@@ -118,8 +118,8 @@ TEST_CASE("rejected credentials are reported with the server, and no run starts"
                             : testbed.natsctl({command, "--yes", testbed.plan()});
     CAPTURE(output.text);
     CHECK(output.exit_code == 3);
-    CHECK(support::finds(output.text, "login-failed", "A"));
-    CHECK(support::finds(output.text, "login-failed", "B"));
+    CHECK(support::finds(output.text, "cannot-connect", "A"));
+    CHECK(support::finds(output.text, "cannot-connect", "B"));
     CHECK(output.has("credentials for user eve were rejected"));
   }
   CHECK(testbed.newest_run().empty());

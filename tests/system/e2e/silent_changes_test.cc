@@ -123,7 +123,7 @@ TEST_CASE("a changed route password is reported before the temporary node needs 
     pair.edit("max_payload: 4096", "max_payload: 8192");
     pair.notes_edit();
     pair.edit("password: first", "password: second");
-    const auto refused = pair.refuses("route-login-rejected");
+    const auto refused = pair.refuses("route-auth-rejected");
     CHECK_FALSE(refused.has("second"));
   }
 }
@@ -152,13 +152,13 @@ TEST_CASE("imports and mappings are refused only if they differ in the config on
     pair.edit("{ stream: { account: EDGE, subject: edge.c } }", "");
     pair.edit("to: ask", "to: asks");
     pair.edit("'new.", "'newer.");
-    auto result = pair.refuses("config-change", {"imports_and_mappings"});
+    auto result = pair.refuses("disruptive-config-change", {"imports_and_mappings"});
     for (const auto* flow : {"APP imports stream edge.c from EDGE",
                              "APP imports service q.1 from EDGE as ask",
                              "APP maps old.* to new.{{wildcard(1)}}"})
       CHECK_MESSAGE(mentions(result, flow), result.text);
     pair.edit("40% } ]", "10% } ], orders: v2.orders");
-    result = pair.refuses("config-change", {"imports_and_mappings"});
+    result = pair.refuses("disruptive-config-change", {"imports_and_mappings"});
     for (const auto* flow : {"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"})
       CHECK_MESSAGE(mentions(result, flow), result.text);
   }
@@ -175,9 +175,9 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
   const auto result = pair.testbed.natsctl({"check", pair.testbed.plan()});
   CAPTURE(result.text);
   for (const auto* key : {"authorization", "client_advertise", "leafnodes.remotes"})
-    CHECK_MESSAGE(support::finds(result.text, "config-change", key), key);
-  CHECK(support::finds(result.text, "directory-missing", "A"));
-  CHECK_FALSE(support::finds(result.text, "config-change", "listen"));
+    CHECK_MESSAGE(support::finds(result.text, "disruptive-config-change", key), key);
+  CHECK(support::finds(result.text, "config-rejected", "A"));
+  CHECK_FALSE(support::finds(result.text, "disruptive-config-change", "listen"));
   CHECK_FALSE(support::finds(result.text, "client-port-changes"));
 
   // Monitoring shows only the advertised address.
@@ -217,7 +217,7 @@ TEST_CASE("slow: changed permissions and limits are detected even if the file ha
   SUBCASE("a plan with a different config than the server uses") {
     testbed.change_plan("A.conf", "other.conf");
     const auto result = testbed.natsctl({"check", testbed.plan()});
-    CHECK_MESSAGE(support::finds(result.text, "command-changes", "A"), result.text);
+    CHECK_MESSAGE(support::finds(result.text, "command-line-changes", "A"), result.text);
   }
 }
 

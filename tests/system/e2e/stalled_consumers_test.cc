@@ -111,7 +111,7 @@ struct BusyStream {
 
 }  // namespace
 
-TEST_SUITE("e2e: readers") {
+TEST_SUITE("e2e: stalled consumers") {
   TEST_CASE_FIXTURE(
       BusyStream, "a client that lost its pull request is reconnected, but a slow client is not") {
     client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
@@ -131,7 +131,6 @@ TEST_SUITE("e2e: readers") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(testbed.is_reported(result, "stalled client"));
-    CHECK(result.has("longest pause of a consumer"));
     support::eventually("the reader gets messages",
                         [&, before = fast.received.load()] { return fast.received > before; });
     CHECK(one_job.reconnects == 0);

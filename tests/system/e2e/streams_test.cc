@@ -55,7 +55,7 @@ struct Shop {
     }
     testbed.change_plan("use: always", "use: auto");
     testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: all },");
-    testbed.accept({"skip-releases", "no-rollback", "duplicate-messages"});
+    testbed.accept({"series-skipped", "no-rollback", "duplicate-messages"});
     testbed.up();
     for (const auto* node : {"A", "B", "D"})
       urls.push_back(fmt::format("nats://shop:shop@127.0.0.1:{}", testbed.client_port(node)));
@@ -502,7 +502,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     CHECK(shop.testbed.natsctl({"report"}).has("50 messages in 1 stream are identical"));
     shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
     REQUIRE(shop.client->publish("ORDERS.more"));
-    CHECK(shop.expect(run::Reason::step_failed, {"resume"}).has("deleted-messages"));
+    CHECK(shop.expect(run::Reason::step_failed, {"resume"}).has("messages-missing"));
   }
 
   TEST_CASE("streams stay online during the rollback of a finished upgrade") {
@@ -599,9 +599,10 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
         "repair", "--yes", shop.testbed.plan(), "--remove-peer", gone};
     CHECK(shop.expect(run::kRefused, repair).has("cannot-repair"));
     e2e::kill_server(shop.testbed, gone);
-    support::eventually("the peer counts as gone",
-                        [&] { return shop.expect(run::kRefused, repair).has("peer-data-lost"); });
-    repair.insert(repair.end(), {"--accept", "peer-data-lost"});
+    support::eventually("the peer counts as gone", [&] {
+      return shop.expect(run::kRefused, repair).has("only-replica-on-peer");
+    });
+    repair.insert(repair.end(), {"--accept", "only-replica-on-peer"});
     const auto removed = shop.expect(0, repair);
     CHECK_MESSAGE(removed.has("lost with the server: SHOP/FILE"), removed.text);
     CHECK_MESSAGE(removed.has("was recreated empty"), removed.text);

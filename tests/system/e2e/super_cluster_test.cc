@@ -203,7 +203,7 @@ TEST_SUITE("e2e: super-cluster") {
     }
   }
 
-  TEST_CASE("a temporary broker stands in for a member of one cluster within a super-cluster") {
+  TEST_CASE("a temporary broker joins one cluster of a super-cluster") {
     upgrade_through_c(two_clusters_of_brokers());
   }
 

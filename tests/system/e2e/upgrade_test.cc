@@ -118,7 +118,7 @@ TEST_CASE("the tutorial: two brokers with routes to each other are upgraded with
   CHECK(report.find(" 0 messages confirmed") == std::string::npos);
 }
 
-TEST_CASE("slow: the tutorial's second form: A is the seed, the mesh comes from gossip") {
+TEST_CASE("slow: the tutorial works if A is the seed server and the mesh forms by gossip") {
   TestbedOptions options;
   options.routes = TestbedOptions::Routes::seed;
   Testbed testbed(options);

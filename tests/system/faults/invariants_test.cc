@@ -29,7 +29,7 @@ run::RunPaused lost_messages(std::int64_t count) {
 
 TEST_SUITE_BEGIN("invariants");
 
-TEST_CASE("a correct upgrade violates nothing") {
+TEST_CASE("a correct upgrade violates no invariant") {
   auto scenario = two_upgraded();
   scenario.upgrade("C", 120);
   scenario.finish(140);
@@ -222,7 +222,8 @@ TEST_CASE("the temporary node still runs after the end, or a lease is left: I16"
   leased.finish(140);
   leased.evidence.leased_nodes = {"A"};
   CHECK(leased.violated() == Numbers{16});
-  auto& left = std::get<run::RunFinished>(leased.evidence.runs.back().back().data).ending.left;
+  auto& left =
+      std::get<run::RunFinished>(leased.evidence.runs.back().back().data).ending.follow_ups;
   left = {"The lease could not be removed from B."};
   CHECK(leased.violated() == Numbers{16});
   left = {"The lease could not be removed from A."};

@@ -159,7 +159,7 @@ TEST_SUITE("kubernetes: executor") {
     CHECK(temporary->last_output(20).find("Entering lame duck mode") != std::string::npos);
   }
 
-  TEST_CASE("a Pod tells a crash from a shutdown and a deletion") {
+  TEST_CASE("the Pod executor distinguishes a crash from a shutdown and a deletion") {
     kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);

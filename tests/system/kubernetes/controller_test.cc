@@ -350,7 +350,7 @@ TEST_SUITE("kubernetes: controller") {
     REQUIRE(served
                 .helm_upgrade(fmt::format(
                     "statefulSet: {{ merge: {{ metadata: {{ annotations: {{ natsctl/accept-for-{}: "
-                    "'skip-releases,no-rollback,duplicate-messages' }} }} }} }}",
+                    "'series-skipped,no-rollback,duplicate-messages' }} }} }} }}",
                     to.version))
                 .exit_code == 0);
     Served::until("a Pod is replaced", [&] { return count_replaced(before, served) > 0; });
@@ -579,7 +579,7 @@ TEST_SUITE("kubernetes: controller") {
     served.wait();
 
     const auto refused = served.change(with_user("shpo"), run::kRefused);
-    CHECK_MESSAGE(refused.has("config-change"), refused.text);
+    CHECK_MESSAGE(refused.has("disruptive-config-change"), refused.text);
     const auto observed = served.annotation("observed");
     const auto third = issue_certificate(served.lab, authority, "third");
     Served::until("the controller sees the Secret",
@@ -601,7 +601,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("servers that a bypassed check has damaged are Unhealthy until a restart cures them") {
+  TEST_CASE("servers that a bypassed check has damaged are Unhealthy until they are restarted") {
     const support::Authority authority;
     Served served({.authority = &authority});
     const auto with_jetstream = [](const std::string& value) {
@@ -621,9 +621,9 @@ TEST_SUITE("kubernetes: controller") {
     const auto reverted = served.change(with_jetstream("enabled"), run::kFailed);
     CHECK_MESSAGE(reverted.has("Unhealthy"), reverted.text);
     CHECK(reverted.has("natsctl restart"));
-    const auto cured = served.natsctl(
+    const auto recovered = served.natsctl(
         {"restart", "--statefulset", "nats", "--yes", "--accept", "stream-unhealthy:SHOP/ORDERS"});
-    REQUIRE_MESSAGE(cured.exit_code == 0, cured.text);
+    REQUIRE_MESSAGE(recovered.exit_code == 0, recovered.text);
     served.wait_for_state("Current");
     served.check_nothing_lost_or_left();
   }
@@ -790,21 +790,21 @@ TEST_CASE("controller" * doctest::skip()) {
     return measure_disruptions(served, false);
   }();
   Served served({.is_quick = false, .has_three_nodes = true});
-  const auto helped = measure_disruptions(served, true);
+  const auto last_disconnect = measure_disruptions(served, true);
   std::string table =
       "| | seconds, Kubernetes | with the controller | longest pause of a stream, Kubernetes | "
       "with the controller |\n|---|--:|--:|--:|--:|\n";
-  for (std::size_t i = 0; i < helped.size(); ++i) {
-    CHECK(helped[i].pause <= 5);
-    CHECK(helped[i].seconds <= plain[i].seconds * (i == 0 ? 1.25 : 1.5));
+  for (std::size_t i = 0; i < last_disconnect.size(); ++i) {
+    CHECK(last_disconnect[i].pause <= 5);
+    CHECK(last_disconnect[i].seconds <= plain[i].seconds * (i == 0 ? 1.25 : 1.5));
     table += fmt::format("| {} | {:.0f} | {:.0f} ({:.2f} ×) | {:.1f} | {:.1f} ({:.2f} ×) |\n",
                          i == 0 ? "rollout" : "drain",
                          plain[i].seconds,
-                         helped[i].seconds,
-                         helped[i].seconds / plain[i].seconds,
+                         last_disconnect[i].seconds,
+                         last_disconnect[i].seconds / plain[i].seconds,
                          plain[i].pause,
-                         helped[i].pause,
-                         helped[i].pause / plain[i].pause);
+                         last_disconnect[i].pause,
+                         last_disconnect[i].pause / plain[i].pause);
   }
   table +=
       fmt::format("\nMeasured with {} chart, in one round. {}\n",

@@ -54,7 +54,7 @@ bool is_acknowledged(net::NatsConnection& client,
 }
 
 // A Pod may be ready before its server has joined the meta group, and 2.10.27 sometimes never joins
-// (actions/common/lost_raft_responses.h). natsctl refuses such a cluster.
+// (actions/jetstream/lost_raft_responses.h). natsctl refuses such a cluster.
 void complete_meta_group(const kubernetes::HelmRelease& release) {
   const auto is_complete = [&] {
     const auto pods = release.uids();

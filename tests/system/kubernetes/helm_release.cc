@@ -56,7 +56,8 @@ void HelmRelease::allow(const std::string& file) const {
 
 CommandOutput HelmRelease::natsctl(const Words& words, const Words& variables) const {
   auto all = variables;
-  all.insert(all.end(), {"NATSCTL_ACCEPT=no-rollback,skip-releases,duplicate-messages", "natsctl"});
+  all.insert(all.end(),
+             {"NATSCTL_ACCEPT=no-rollback,series-skipped,duplicate-messages", "natsctl"});
   all.insert(all.end(), words.begin(), words.end());
   return lab.on_laptop(all);
 }

@@ -37,7 +37,7 @@ class Installation {
   }
 
   CommandOutput upgrade() const {
-    return lab.on_laptop({"NATSCTL_ACCEPT=no-rollback,skip-releases,duplicate-messages",
+    return lab.on_laptop({"NATSCTL_ACCEPT=no-rollback,series-skipped,duplicate-messages",
                           "natsctl",
                           "upgrade",
                           "--to",

@@ -60,17 +60,17 @@ class Cluster : public HelmRelease {
 
   // Writes the discovered plan with a traffic probe and short gate times.
   void write_plan(const std::string& image = image_of(new_server()),
-                  const std::string& how = "policy: { playbook: rolling, ") const {
+                  const std::string& how = "policy: { ") const {
     const auto file = lab.home() / "plan.yaml";
     std::filesystem::remove(file);
-    const auto found = natsctl({"check",
+    const auto found = natsctl({"discover",
                                 "--statefulset",
                                 "nats",
                                 "--to",
                                 new_server().version,
                                 "--image",
                                 image,
-                                "--save",
+                                "-o",
                                 "plan.yaml"});
     REQUIRE_MESSAGE(found.exit_code == 0, found.text);
     const auto text = *base::read_file(file);
@@ -159,7 +159,7 @@ Words steps_of_members() {
 
 // Returns the argument of Cluster::write_plan() for a plan with a temporary node.
 std::string with_temporary_pod(const std::string& use) {
-  return fmt::format("temp_node: {{ use: {}, name: C }}\npolicy: {{ playbook: temp-node, ", use);
+  return fmt::format("temp_node: {{ use: {}, name: C }}\npolicy: {{ ", use);
 }
 
 void kill_at(const Cluster& cluster, const Words& command, const std::string& place) {

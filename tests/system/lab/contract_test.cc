@@ -27,7 +27,7 @@ TEST_SUITE("exec: hosts behind ssh") {
     }
   }
 
-  TEST_CASE("the journal of a unit tells a crash from a restart and a power failure") {
+  TEST_CASE("the journal of a unit distinguishes a crash from a restart and a power failure") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");
     host.start_foreign();
@@ -71,7 +71,8 @@ TEST_SUITE("exec: hosts behind ssh") {
       CHECK(describe(*host.executor->find_exit(id)) == expected);
   }
 
-  TEST_CASE("a plain process behind ssh has crashed, unless its host has rebooted") {
+  TEST_CASE(
+      "an exit of a plain process behind ssh counts as a crash, unless its host has rebooted") {
     lab::Lab hosts(1);
     lab::SshHost host(hosts, "h1");
     REQUIRE(host.executor->stage(host.to_stage(support::new_server())));

@@ -356,7 +356,8 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     site.on(3, "umount --lazy /var/lib/streams");  // the server may have opened a file there
 
     // The temporary node is on h1.
-    require_success(site.natsctl({"check", "--reboot", "--save", "plan.yaml"}));
+    require_success(site.natsctl({"check", "--reboot"}));
+    require_success(site.natsctl({"discover", "-o", "plan.yaml"}));
     const auto plan = site.hosts.dir() / "alice/plan.yaml";
     const auto text = *base::read_file(plan);
     REQUIRE(base::write_file(
@@ -385,7 +386,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     const auto stopped = site.natsctl(command);
     CAPTURE(stopped.text);
     CHECK(stopped.exit_code != 0);
-    CHECK(support::finds(stopped.text, "release-changed"));
+    CHECK(support::finds(stopped.text, "version-changed"));
     CHECK(stopped.has("The command installed nats-server " + next.version));
     CHECK(stopped.has("--to " + next.version));
     int upgraded = 0;
@@ -395,7 +396,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
 
     const auto done = site.natsctl({"upgrade", "--yes", "--to", next.version, "--reboot"});
     require_success(done);
-    CHECK_MESSAGE(support::finds(done.text, "mixed-releases"), done.text);
+    CHECK_MESSAGE(support::finds(done.text, "mixed-versions"), done.text);
     for (int k = 1; k <= 3; ++k)
       CHECK(site.ask(k, "varz")["version"].text() == next.version);
   }

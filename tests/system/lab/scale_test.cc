@@ -94,7 +94,7 @@ class Fleet {
         "apiVersion: natsctl/v1\nkind: ClusterPlan\ncluster: N1\n"
         "release: {{ version: {}, binary: {} }}\n"
         "defaults: {{ executor: {{ type: ssh, ssh_config: {}/ssh_config }} }}\n"
-        "policy: {{ playbook: rolling, accept: [single-server] }}\nnodes:\n{}",
+        "policy: {{ accept: [single-server] }}\nnodes:\n{}",
         release.version,
         release.binary.string(),
         dir().string(),

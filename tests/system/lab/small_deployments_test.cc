@@ -96,7 +96,7 @@ TEST_SUITE("rehearsal: small deployments on hosts") {
                                         "--sudo",
                                         "--system-user",
                                         "sys",
-                                        "--release",
+                                        "--to",
                                         new_server().version,
                                         "--binary",
                                         new_server().binary.string(),

@@ -154,7 +154,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
         CHECK(cluster.on(i, "dpkg-query -W -f '${Version}' nats-server") == to + "-1");
       cluster.check_consistent(to);
     };
-    change("deploy", version, "temp-node");
+    change("deploy", version, "upgrade");
     change("ann", support::old_server().version, "downgrade");
   }
 
@@ -185,7 +185,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
   TEST_CASE("a rehearsal takes the old binary and the configs from hosts behind ssh") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();
-    const auto done = cluster.natsctl({"rehearse", cluster.plan(), "--accept", "foreign-binary"});
+    const auto done = cluster.natsctl({"rehearse", cluster.plan(), "--accept", "untrusted-binary"});
     CAPTURE(done.text);
     CHECK(done.exit_code == 0);
     CHECK(done.has("downloading"));  // the official release comes first, but is out of reach

@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("actions: table") {
-  TEST_CASE("built-in playbooks use only existing names") {
+  TEST_CASE("built-in playbooks use only existing actions and conditions") {
     for (const auto& [name, text] : playbook::built_in_playbooks()) {
       base::Problems problems;
       playbook::parse_playbook(

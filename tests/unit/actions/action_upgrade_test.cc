@@ -224,7 +224,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     const auto& release = site.plan.release;
     REQUIRE(executor.stage({release.version, site.dir.file("faulty", "#!/bin/sh\n"), ""}));
     CHECK(reason(site.step("stage-release", "A", ActionStatus::no)) == "");
-    CHECK(std::filesystem::file_size(*executor.program(release.version)) ==
+    CHECK(std::filesystem::file_size(*executor.binary_path(release.version)) ==
           std::filesystem::file_size(release.binary));
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/replicas.h"
+#include "actions/jetstream/replicas.h"
 #include "cluster/restart_risks.h"
 #include "net/nats_connection.h"
 #include "tests/support/eventually.h"

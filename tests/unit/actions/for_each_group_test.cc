@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/for_each_group.h"
+#include "actions/jetstream/for_each_group.h"
 
 #include "tests/support/eventually.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/lost_raft_responses.h"
+#include "actions/jetstream/lost_raft_responses.h"
 
 #include "tests/support/jetstream_hosts.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/meta_leader.h"
+#include "actions/jetstream/meta_leader.h"
 
 #include <doctest/doctest.h>
 

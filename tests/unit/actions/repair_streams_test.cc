@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/replica_readings.h"
+#include "actions/jetstream/replica_readings.h"
 
 #include <doctest/doctest.h>
 
@@ -78,7 +78,7 @@ TEST_SUITE("actions: the good replica") {
     CHECK(objection_to(readings) != "");
   }
 
-  TEST_CASE("after a repair, a majority is not enough") {
+  TEST_CASE("after a repair, all replicas must be equal, not just a majority") {
     CHECK(actions::check_equal(readings_of({7}, {7}, {7})));
     CHECK_FALSE(actions::check_equal(readings_of({7}, {7}, {7, 8})));
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/common/replica_conflicts.h"
+#include "actions/jetstream/replica_conflicts.h"
 #include "actions/verify_content.h"
 #include "cluster/replication.h"
 #include "tests/support/jetstream_fixture.h"
@@ -58,7 +58,7 @@ TEST_SUITE("streams") {
     auto& policy = fixture.plan.policy.jetstream;
     CHECK(decision() == "kept online");
     CHECK(cluster::observe(fixture.plan, fixture.now()).replication.disk == 2000);
-    fixture.plan.policy.accept = {{"stream-offline", "stream-lost"}};
+    fixture.plan.policy.accept = {{"stream-offline", "memory-only-data"}};
     CHECK(decision() == "kept online");
     fixture.stream().storage = "memory";
     CHECK(decision() == "kept online");
@@ -81,7 +81,8 @@ TEST_SUITE("streams") {
     CHECK(decision() == "not enough JetStream disk space on A");
   }
 
-  TEST_CASE("the scaling budget has a minimum, and grows with what the servers carry") {
+  TEST_CASE(
+      "the scaling budget has a minimum, and grows with the number of Raft groups on the servers") {
     const auto count_scaled = [](int count, FakeStream model, std::uint64_t bytes) {
       model.copies = {"A"};
       model.replicas = 1;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_table.h"
-#include "actions/common/reconnects.h"
+#include "actions/clients/reconnects.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
@@ -90,7 +90,9 @@ TEST_SUITE("actions: wait-for-reconnects") {
     CHECK(is_reported());
   }
 
-  TEST_CASE_FIXTURE(DisconnectedWorkers, "instances may be on a server that natsctl cannot see") {
+  TEST_CASE_FIXTURE(
+      DisconnectedWorkers,
+      "missing instances do not fail the step if they may be on an unmonitored server") {
     plan.excluded_servers = {"X"};
     CHECK(wait());
   }

@@ -150,7 +150,7 @@ TEST_SUITE("base: files") {
     CHECK(*base::free_space(dir / "not/yet") > 0);
   }
 
-  TEST_CASE("appended text follows what was there") {
+  TEST_CASE("an append keeps the existing content of a file") {
     const Directory dir;
     for (const auto* line : {"one\n", "two\n"}) {
       auto file = base::AppendFile::open(dir / "log");

@@ -5,7 +5,6 @@
 #include "base/piped_process.h"
 #include "base/proc.h"
 #include "net/listeners.h"
-#include "net/listening_sockets.h"
 #include "tests/support/eventually.h"
 #include "tests/support/temp_dir.h"
 
@@ -184,9 +183,7 @@ TEST_SUITE("base: process") {
     CHECK(base::reap(other->pid));
   }
 
-  TEST_CASE("netlink and /proc report the same listeners and no connections") {
-    const auto reported = net::listening_sockets();
-    REQUIRE_MESSAGE(reported, (reported ? "" : reported.error().what));
+  TEST_CASE("a bound socket is listed as a listener only once it listens") {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -200,14 +197,12 @@ TEST_SUITE("base: process") {
         return listener.port == port && listener.host == "127.0.0.1";
       });
     };
-    const auto bound_only = *net::listening_sockets();
+    const auto bound_only = net::all_listeners();
     CHECK(there(bound_only) == bound_only.end());
     REQUIRE(::listen(fd, 1) == 0);
-    const auto now = *net::listening_sockets();
-    const auto table = net::parse_listeners(contents_of("/proc/net/tcp"));
+    const auto now = net::all_listeners();
     REQUIRE(there(now) != now.end());
-    REQUIRE(there(table) != table.end());
-    CHECK(there(now)->inode == there(table)->inode);
+    CHECK(net::read_sockets(::getpid()).contains(there(now)->inode));
     ::close(fd);
   }
 

@@ -20,7 +20,7 @@ std::string tar(const std::vector<std::string>& words) {
 }  // namespace
 
 TEST_SUITE("base: archives of one file") {
-  TEST_CASE("a file is read, whatever its length") {
+  TEST_CASE("a file of any length is read from a tar archive") {
     for (const std::size_t length : {0U, 1U, 511U, 512U, 513U, 100'000U}) {
       CAPTURE(length);
       const support::TempDir dir;

@@ -16,7 +16,7 @@ TEST_SUITE("base: text") {
     CHECK(base::split("", ',').size() == 1);
   }
 
-  TEST_CASE("trim takes blanks from both ends only") {
+  TEST_CASE("trim removes whitespace only from both ends") {
     CHECK(base::trim("  a b\t\r\n") == "a b");
     CHECK(base::trim(" \n") == "");
   }
@@ -32,7 +32,7 @@ TEST_SUITE("base: text") {
     CHECK_FALSE(base::parse_float("1.5x"));
   }
 
-  TEST_CASE("case is ignored for ASCII alone") {
+  TEST_CASE("case-insensitive comparison applies only to ASCII letters") {
     CHECK(base::equals_ignoring_case("SuB", "sUb"));
     CHECK_FALSE(base::equals_ignoring_case("sub", "subs"));
     CHECK(base::lower("ÄB") == "Äb");

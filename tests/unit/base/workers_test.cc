@@ -11,7 +11,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("base: workers") {
-  TEST_CASE("results have the order of their items") {
+  TEST_CASE("concurrent results keep the order of their items") {
     const auto twice = [](const std::string& text) { return text + text; };
     using Texts = std::vector<std::string>;
     CHECK(base::map_concurrently(Texts{"a", "b", "c"}, 2, twice) == Texts{"aa", "bb", "cc"});
@@ -32,7 +32,7 @@ TEST_SUITE("base: workers") {
     CHECK(threads.size() == 3);
   }
 
-  TEST_CASE("the threads are canceled with their caller") {
+  TEST_CASE("worker threads are canceled together with their caller") {
     std::stop_source stop;
     stop.request_stop();
     const base::WaitScope scope({.stop = stop.get_token()});

@@ -20,7 +20,7 @@ struct Document {
 }  // namespace
 
 TEST_SUITE("base: YAML") {
-  TEST_CASE("every value has its location") {
+  TEST_CASE("every YAML value has its line and column") {
     const Document document("a: 1\nlist:\n  - x\n  - {b: 2}\n");
     const auto fields = document.yaml.fields();
     CHECK(fields[1].second.place() == base::Place{2, 1});

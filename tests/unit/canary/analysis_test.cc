@@ -101,9 +101,9 @@ struct Canary : BeforeRollout {
   void reject(const std::string& node, const Names& instances) {
     before["A"].accepted_applications = {"shop-*"};
     cluster.change(node, [&](auto& server) {
-      server.logins.rejected.clear();
+      server.auth_results.rejected.clear();
       for (const auto& instance : instances)
-        server.logins.rejected[instance + " (ip)"] = "shop-*";
+        server.auth_results.rejected[instance + " (ip)"] = "shop-*";
     });
     observe();
   }
@@ -268,7 +268,7 @@ TEST_SUITE("canary: logins") {
     now.nodes["A"].leafz =
         nats::Leafz{.leafs = {{.name = "edge-1", .is_spoke = false, .account = "APP"},
                               {.name = "hub", .is_spoke = true, .account = "APP"}}};
-    now.nodes["D"].logins->accepted = {"billing"};
+    now.nodes["D"].auth_results->accepted = {"billing"};
     analysis.observe(now, before, "2.10.29");
     for (const auto* name : {"shop", "billing", "natsctl requests"})
       connect("A", name);

@@ -17,12 +17,12 @@ TEST_SUITE("checks: configs") {
     CheckFixture before;
     CHECK(before.findings(checks::check_configs).empty());
     add_to_config(before, "A", "lame_duck_duration: 30s\nlame_duck_grace_period: 30s\n");
-    CHECK(support::finds(before.findings(checks::check_configs), "config-invalid", "A"));
+    CHECK(support::finds(before.findings(checks::check_configs), "config-rejected", "A"));
     add_to_config(before, "A", "cluster { port: 6222 }\n");  // with JetStream, and without a name
-    CHECK(support::finds(before.findings(checks::check_configs), "config-invalid", "A"));
+    CHECK(support::finds(before.findings(checks::check_configs), "config-rejected", "A"));
   }
 
-  TEST_CASE("a missing include is the only new finding of all checks") {
+  TEST_CASE("a missing include is reported once, without follow-up findings") {
     CheckFixture before;
     auto expected = support::problem_ids(before.findings());
     expected.insert("config-unreadable");

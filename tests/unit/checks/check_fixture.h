@@ -69,7 +69,7 @@ struct CheckFixture {
       nodes.push_back(&node);
       hosts.emplace(node.name, executors.at(node.name)->facts());
     }
-    return check({.occasion = checks::Occasion::before_run,
+    return check({.phase = checks::CheckPhase::before_run,
                   .plan = plan,
                   .steps = steps,
                   .release_change = release_change,

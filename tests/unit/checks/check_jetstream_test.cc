@@ -134,11 +134,11 @@ TEST_SUITE("checks: JetStream") {
     plan.policy.jetstream.backup = dir / "backups";
     steps.list.push_back(make_step("backup-streams", ""));
     steps.recovery["A"] = {make_step("restart-node", "A")};
-    CHECK_FALSE(finds(found_by(checks::check_backup), "backup-space"));
+    CHECK_FALSE(finds(found_by(checks::check_backup), "disk-full"));
     jetstream.show(cluster, [](const std::string&, nats::Jsz& jsz) {
       jsz.account_details.at(0).stream_detail.at(0).state.bytes = std::uint64_t{1} << 60;
     });
-    CHECK(finds(findings(checks::check_backup), "backup-space"));
+    CHECK(finds(findings(checks::check_backup), "disk-full"));
   }
 
   TEST_CASE_FIXTURE(JetStreamPair, "replicas that differ before the run are a risk") {
@@ -156,7 +156,7 @@ TEST_SUITE("checks: JetStream") {
     const auto found = found_by([](const checks::Input& input) {
       auto now = input.now;
       now.nodes.at("B").jetstream.reset();
-      return checks::check_jetstream({input.occasion,
+      return checks::check_jetstream({input.phase,
                                       input.plan,
                                       input.steps,
                                       input.release_change,
@@ -202,7 +202,7 @@ TEST_SUITE("checks: streams") {
     make_single("file");
     CHECK(problem_ids(found_by(checks::check_streams)) == Ids{"stream-offline"});
     make_single("memory");
-    CHECK(problem_ids(found_by(checks::check_streams)) == Ids{"stream-lost"});
+    CHECK(problem_ids(found_by(checks::check_streams)) == Ids{"memory-only-data"});
   }
 
   TEST_CASE_FIXTURE(JetStreamPair, "a stream on a server that is not restarted has no risk") {
@@ -210,7 +210,7 @@ TEST_SUITE("checks: streams") {
     cluster.change("B", [&](auto& b) { b.version = plan.release.version; });
     CHECK(found_by(checks::check_streams).empty());
     release_change = playbook::ReleaseChange::none;
-    CHECK(finds(found_by(checks::check_streams), "stream-lost", "APP/SINGLE"));
+    CHECK(finds(found_by(checks::check_streams), "memory-only-data", "APP/SINGLE"));
     steps.list = {make_step("reload-config", "B")};
     CHECK(found_by(checks::check_streams).empty());
   }
@@ -220,7 +220,7 @@ TEST_SUITE("checks: streams") {
     jetstream.streams[0].retention = "workqueue";
     jetstream.streams[0].consumers = {{}};
     const auto is_risk = [&] {
-      return finds(found_by(checks::check_streams), "acknowledged-messages", "APP/PAIR");
+      return finds(found_by(checks::check_streams), "acked-messages-retained", "APP/PAIR");
     };
     CHECK_FALSE(is_risk());
     plan.release.version = "2.15.1";
@@ -250,9 +250,9 @@ TEST_SUITE("checks: store") {
     CHECK(finds(found_by(checks::check_store), "store-not-on-volume", "B"));
     CHECK(problem_ids(found_by(checks::check_store)).empty());
     make_single("file");
-    CHECK(finds(found_by(checks::check_store), "store-lost", "APP/SINGLE"));
+    CHECK(finds(found_by(checks::check_store), "store-not-persistent", "APP/SINGLE"));
     dir.file("B.conf", "jetstream: enabled");  // stores in /tmp
-    CHECK(finds(found_by(checks::check_store), "store-lost", "APP/SINGLE"));
+    CHECK(finds(found_by(checks::check_store), "store-not-persistent", "APP/SINGLE"));
   }
 
   TEST_CASE_FIXTURE(JetStreamPair, "a volume, a plain process or no JetStream has no finding") {

@@ -69,15 +69,15 @@ TEST_SUITE("checks: versions") {
     };
     plan.release.image = "nats:2.10.27";
     CHECK(with_template("nats:2.10.27").empty());
-    CHECK(with_template("nats:2.11.0") == support::Ids{"pending-release", "wrong-playbook"});
+    CHECK(with_template("nats:2.11.0") == support::Ids{"pending-version", "wrong-playbook"});
     plan.release = {"2.9.10", {}, ""};
     CHECK(with_template("nats:2.9.10").empty());
-    CHECK(with_template("nats:2.10.27") == support::Ids{"pending-release"});
+    CHECK(with_template("nats:2.10.27") == support::Ids{"pending-version"});
     // An upgrade that finds all servers up to date.
     release_change = playbook::ReleaseChange::any;
     steps.list = {make_step("verify", "")};
     CHECK(with_template("nats:2.9.10").empty());
-    CHECK(with_template("nats:2.9.9") == support::Ids{"pending-release"});
+    CHECK(with_template("nats:2.9.9") == support::Ids{"pending-version"});
   }
 
   TEST_CASE_FIXTURE(CheckFixture,
@@ -185,7 +185,7 @@ TEST_SUITE("checks: versions") {
     const auto is_found = [&](std::uint64_t first_seq) {
       jsz.account_details[0].stream_detail[0].state.first_seq = first_seq;
       enable_jetstream(*this, jsz);
-      return finds(findings(checks::check_versions), "lost-at-restart");
+      return finds(findings(checks::check_versions), "restart-damages-stream");
     };
     CHECK(is_found(1000));
     CHECK_FALSE(is_found(1001));
@@ -207,11 +207,11 @@ TEST_SUITE("checks: versions") {
     };
     host_consumers("A", 0);
     host_consumers("B", 400);
-    CHECK_FALSE(finds(findings(checks::check_versions), "thousand-consumers"));
+    CHECK_FALSE(finds(findings(checks::check_versions), "consumer-limit"));
     host_consumers("B", 401);
-    CHECK(finds(findings(checks::check_versions), "thousand-consumers"));
+    CHECK(finds(findings(checks::check_versions), "consumer-limit"));
     host_consumers("B", 401, "edge");  // a different stream with the same name
-    CHECK_FALSE(finds(findings(checks::check_versions), "thousand-consumers"));
+    CHECK_FALSE(finds(findings(checks::check_versions), "consumer-limit"));
   }
 
   TEST_CASE_FIXTURE(CheckFixture, "a rule matches a stream if it matches any of its replicas") {
@@ -225,7 +225,7 @@ TEST_SUITE("checks: versions") {
       enable_jetstream(*this, jsz);
       state.first_seq = 1000;
       cluster.change(node, [&](auto& server) { server.jsz = jsz; });
-      CHECK(finds(findings(checks::check_versions), "lost-at-restart"));
+      CHECK(finds(findings(checks::check_versions), "restart-damages-stream"));
     }
   }
 
@@ -256,7 +256,7 @@ TEST_SUITE("checks: versions") {
          .stream_detail = {{.name = "$MQTT_qos2in", .config = {.discard_new_per_subject = true}},
                            {.name = "$MQTT_rmsgs"}}}};
     enable_jetstream(*this, jsz);
-    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-rollback", "skip-releases"});
+    CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-rollback", "series-skipped"});
     jsz.account_details[0].stream_detail[1].state.last_seq = 1;
     enable_jetstream(*this, jsz);
     CHECK(finds(findings(checks::check_versions), "mqtt-retained"));

@@ -51,7 +51,7 @@ TEST_SUITE("checks: hosts") {
       CHECK(problems().empty());
     }
     SUBCASE("the host has the server of another node, or of another cluster") {
-      before.plan.policy.accept = {{"config-edited", "config-change"}};
+      before.plan.policy.accept = {{"config-edited", "disruptive-config-change"}};
       for (const auto& id : {id_of("B"), std::string("UNKNOWN")}) {
         before.host("A").server_id = id;
         CHECK(support::finds(before.findings(), "wrong-server", "A"));
@@ -75,14 +75,14 @@ TEST_SUITE("checks: hosts") {
     const auto& node = before.plan.nodes[0];
     SUBCASE("another process has the monitoring port") {
       host.running->listens = {node.client.port};
-      CHECK(problems() == Ids{"wrong-process"});
+      CHECK(problems() == Ids{"wrong-server"});
     }
     SUBCASE("another program has the client port") {
       before.cluster.change("A", [](auto& a) { a.up = false; });
       host.running->listens = {node.client.port, node.monitor.port};
       CHECK(problems().empty());  // it may be the server, which is only slow
       host.running->listens = {node.client.port};
-      CHECK(problems() == Ids{"wrong-process"});
+      CHECK(problems() == Ids{"wrong-server"});
       host.running.reset();  // it is down, which another check reports
       CHECK(problems().empty());
     }
@@ -95,7 +95,7 @@ TEST_SUITE("checks: hosts") {
     SUBCASE("the process is not visible") {
       host.running.reset();
       host.busy_ports = {node.client.port};
-      CHECK(problems() == Ids{"executor-mismatch"});
+      CHECK(problems() == Ids{"plan-mismatch"});
     }
   }
 
@@ -107,15 +107,15 @@ TEST_SUITE("checks: hosts") {
     CHECK(problems().empty());
     SUBCASE("the plan has no command, whether or not the server runs") {
       node.config.clear();
-      CHECK(problems() == Ids{"command-unknown"});
+      CHECK(problems() == Ids{"plan-mismatch"});
       before.host("A").state.running.reset();
-      CHECK(problems() == Ids{"command-unknown"});
+      CHECK(problems() == Ids{"plan-mismatch"});
       node.executor.start = "sv up nats";
       CHECK(problems().empty());
     }
     SUBCASE("the plan lacks an argument") {
       command = {"nats-server", "--auth", "t0ken", "--config=" + node.config.string()};
-      CHECK(problems() == Ids{"command-changes"});
+      CHECK(problems() == Ids{"command-line-changes"});
       CHECK(to_line(before.findings(checks::check_commands).at(0)).find("t0ken") ==
             std::string::npos);
       node.args = {"--auth", "t0ken"};
@@ -127,11 +127,11 @@ TEST_SUITE("checks: hosts") {
       CHECK(problems().empty());
       command = {"nats-server", "-c", "/etc/another.conf"};
       node.config.clear();
-      CHECK(problems() == Ids{"wrong-config"});
+      CHECK(problems() == Ids{"plan-mismatch"});
     }
     SUBCASE("the server has no config file") {
       command = {"nats-server"};
-      CHECK(problems() == Ids{"command-changes"});
+      CHECK(problems() == Ids{"command-line-changes"});
     }
   }
 
@@ -158,7 +158,7 @@ TEST_SUITE("checks: hosts") {
     CHECK(problem_ids(before.findings(checks::check_binary)) == Ids{"wrong-release"});
   }
 
-  TEST_CASE("a binary that cannot run here must suit the hosts") {
+  TEST_CASE("a binary that cannot run locally must match the platform of the hosts") {
     CheckFixture before;
     const bool is_arm = release::this_platform().arch == "arm64";
     auto header = base::read_file(before.plan.release.binary)->substr(0, sizeof(Elf64_Ehdr));
@@ -210,7 +210,7 @@ TEST_SUITE("checks: hosts") {
     before.dir.file("B.conf",
                     CheckFixture::config_of(before.plan.nodes.at(1)) +
                         "authorization { user: only-here, password: x }\n");
-    CHECK(support::finds(before.findings(checks::check_temp_node), "temp-node-refused", "C"));
+    CHECK(support::finds(before.findings(checks::check_temp_node), "temp-node-not-created", "C"));
   }
 
   TEST_CASE("a temporary node reads the TLS files of another host only if that is accepted") {
@@ -230,7 +230,7 @@ TEST_SUITE("checks: hosts") {
           CheckFixture::config_of(node) + "tls { cert_file: /a.pem, key_file: /a.key }");
     }
     temp.use = plan::TempNode::Use::automatic;
-    CHECK(ids() == Ids{"temp-node-refused"});  // the run goes on without it
+    CHECK(ids() == Ids{"temp-node-not-created"});  // the run goes on without it
     temp.use = plan::TempNode::Use::always;
     CHECK(ids() == Ids{"temp-node-files"});
     SUBCASE("it is accepted") {

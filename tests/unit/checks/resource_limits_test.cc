@@ -83,7 +83,7 @@ TEST_SUITE("checks: resource limits") {
     fixture.resources.free_bytes = 50 * kMegabyte;
     CHECK(fixture.check().empty());
     fixture.resources.free_bytes = kMegabyte;
-    CHECK(support::problem_ids(fixture.check()) == support::Ids{"store-disk-full"});
+    CHECK(support::problem_ids(fixture.check()) == support::Ids{"disk-full"});
   }
 
   TEST_CASE("limits of accounts and of memory count as reserved") {
@@ -120,7 +120,7 @@ TEST_SUITE("checks: resource limits") {
     NextStartFixture fixture;
     fixture.resources.free_bytes = 1000 * kMegabyte;
     fixture.resources.has_encrypted_streams = true;
-    CHECK(support::problem_ids(fixture.check()) == support::Ids{"encryption-key-missing"});
+    CHECK(support::problem_ids(fixture.check()) == support::Ids{"wrong-store-key"});
     fixture.config = "jetstream { store_dir: /data, ek: secret }";
     CHECK(fixture.check().empty());
   }

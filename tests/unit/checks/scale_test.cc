@@ -2,7 +2,7 @@
 
 // What natsctl computes during a run grows linearly with what the servers report. The tests compare
 // the CPU time of their thread at two sizes, so the load of the host hardly matters.
-#include "actions/common/scaled_group.h"
+#include "actions/jetstream/scaled_group.h"
 #include "cluster/leader_moves.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
@@ -46,10 +46,11 @@ void time_stage(Costs& costs, const std::string& stage, const std::function<void
 bool measure_run(Costs& costs, const plan::Plan& plan, const cluster::Snapshot& now) {
   const auto empty_heap = allocated_bytes();
   base::Problems problems;
-  const auto playbook = *playbook::load_playbook("temp-node", gates::condition_words(), problems);
+  const auto playbook = *playbook::load_playbook("upgrade", gates::condition_words(), problems);
   time_stage(costs, "steps and forecast", [&] {
-    CHECK(playbook::make_preview(plan, playbook, cluster::observe(plan, now)).chosen.total.count() >
-          0);
+    CHECK(
+        playbook::make_preview(plan, playbook, cluster::observe(plan, now)).forecast.total.count() >
+        0);
   });
   const auto& node = plan.nodes.front().name;
   cluster::Baseline before;

@@ -7,23 +7,17 @@ using namespace clients;
 
 TEST_SUITE("clients: client balance") {
   TEST_CASE("no server keeps more than 1.2 times the mean, rounded up") {
-    const playbook::Step step;
-    CHECK(excess({{"A", 61}, {"B", 29}, {"C", 0}}, step) == Load{{"A", 28}});
-    CHECK(excess({{"A", 34}, {"B", 36}, {"C", 20}}, step).empty());
-    CHECK(excess({{"A", 34}, {"B", 37}, {"C", 19}}, step) == Load{{"A", 1}, {"B", 4}});
-    CHECK(excess({{"A", 0}, {"B", 11}}, step) == Load{{"B", 5}});
-    CHECK(excess({{"A", 4}, {"B", 7}}, step).empty());
-    CHECK(excess({{"A", 2}, {"B", 2}, {"C", 0}}, step).empty());
-    CHECK(excess({{"A", 1}, {"B", 0}}, step).empty());
-    CHECK(excess({{"A", 0}, {"B", 0}}, step).empty());
+    CHECK(excess({{"A", 61}, {"B", 29}, {"C", 0}}) == Load{{"A", 28}});
+    CHECK(excess({{"A", 34}, {"B", 36}, {"C", 20}}).empty());
+    CHECK(excess({{"A", 34}, {"B", 37}, {"C", 19}}) == Load{{"A", 1}, {"B", 4}});
+    CHECK(excess({{"A", 0}, {"B", 11}}) == Load{{"B", 5}});
+    CHECK(excess({{"A", 4}, {"B", 7}}).empty());
+    CHECK(excess({{"A", 2}, {"B", 2}, {"C", 0}}).empty());
+    CHECK(excess({{"A", 1}, {"B", 0}}).empty());
+    CHECK(excess({{"A", 0}, {"B", 0}}).empty());
   }
 
-  TEST_CASE("a step can set another limit") {
-    const playbook::Step step{.id = {}, .action = {}, .node = {}, .args = {{"max_over_mean", "1"}}};
-    CHECK(excess({{"A", 34}, {"B", 35}, {"C", 21}}, step) == Load{{"A", 4}, {"B", 5}});
-  }
-
-  TEST_CASE("the distribution fits in one line") {
+  TEST_CASE("the client counts per server fit on one line") {
     Load load = {{"A", 5}, {"B", 6}};
     CHECK(describe_load(load) == "A 5, B 6");
     for (const auto* node : {"C", "D", "E", "F", "G", "H"})

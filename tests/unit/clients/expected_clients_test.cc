@@ -35,12 +35,13 @@ nats::ConnInfo closed_at(nats::ConnInfo client,
   return client;
 }
 
-ExpectedClients expecting(const ConnectionList& leaving,
-                          ConnectionList staying = {},
-                          ExpectedClients::Demand demand = ExpectedClients::Demand::application) {
+ExpectedClients expecting(
+    const ConnectionList& leaving,
+    ConnectionList staying = {},
+    ExpectedClients::Requirement requirement = ExpectedClients::Requirement::application) {
   ExpectedClients expected;
   staying.insert(staying.end(), leaving.begin(), leaving.end());
-  expected.add(leaving, staying, kListed, demand);
+  expected.add(leaving, staying, kListed, requirement);
   return ExpectedClients::from_json(expected.to_json());
 }
 
@@ -127,7 +128,7 @@ TEST_SUITE("clients: fleets") {
   TEST_CASE_FIXTURE(Fleet, "normal churn is neither awaited nor reported") {
     SUBCASE("after a restart") {}
     SUBCASE("after a rebalance") {
-      expected = expecting(devices(0, 100), others, ExpectedClients::Demand::every_instance);
+      expected = expecting(devices(0, 100), others, ExpectedClients::Requirement::every_instance);
     }
     expected.update(with_back(90));
     CHECK(expected.awaited({}) == Names{"fleet"});
@@ -171,7 +172,7 @@ TEST_SUITE("clients: fleets") {
   TEST_CASE("the record of 100,000 devices is as small as that of one application") {
     auto expected = expecting(devices(0, 30'000), devices(30'000, 70'000));
     CHECK_FALSE(pauses(expected, devices(500, 100'000)));
-    CHECK(expected.count().instances_back == 100'000);
+    CHECK(expected.count().instances_reconnected == 100'000);
     CHECK(expected.to_json().dump().size() < 1000);
   }
 }
@@ -187,7 +188,7 @@ TEST_SUITE("clients: lost instances") {
       CHECK(expected.is_waiting());
     }
     REQUIRE(pauses(expected, together({others, {fresh}})));
-    CHECK(expected.count().back == 0);
+    CHECK(expected.count().reconnected == 0);
     expected.update(together({others, {fresh}}));
     CHECK(expected.findings().at(0).what ==
           "9 of the 10 instances that natsctl disconnected have neither reconnected nor been "
@@ -250,18 +251,18 @@ TEST_SUITE("clients: lost instances") {
 
   TEST_CASE_FIXTURE(Workers, "confirmed instances are counted without another update") {
     expected.confirm(times(10, old));
-    CHECK(expected.count().back == 1);
-    CHECK(expected.count().instances_back == 30);
+    CHECK(expected.count().reconnected == 1);
+    CHECK(expected.count().instances_reconnected == 30);
   }
 
   TEST_CASE_FIXTURE(Workers, "instance counts are compared with those at the start of the run") {
     expected.update(together({others, times(15, fresh)}));
-    CHECK(expected.count().instances_back == 30);
+    CHECK(expected.count().instances_reconnected == 30);
     expected.update({fresh});
     const auto count = ExpectedClients::from_json(expected.to_json()).count();
-    CHECK(count.back == 1);
+    CHECK(count.reconnected == 1);
     CHECK(count.instances == 30);
-    CHECK(count.instances_back == 1);
+    CHECK(count.instances_reconnected == 1);
   }
 
   TEST_CASE("a run pauses until the auth callout service reconnects") {
@@ -301,16 +302,16 @@ TEST_SUITE("clients: expected clients") {
     CHECK(verdict(expected, {other, go_client("orders", "10.0.0.2")}).empty());
     expected.update({other});
     CHECK(expected.count().expected == 1);
-    CHECK(expected.count().back == 0);
+    CHECK(expected.count().reconnected == 0);
   }
 
   TEST_CASE("instances are awaited until they resubscribe, but a lower count is only a note") {
     const auto first = go_client("orders-1");
-    auto logging_in = go_client("orders-2");
-    logging_in.subscriptions = 0;
+    auto authenticating = go_client("orders-2");
+    authenticating.subscriptions = 0;
     auto expected = expecting({go_client("orders-2")}, {first});
     CHECK(verdict(expected, {first}) == Names{"fewer-clients:orders-*"});
-    expected.update({first, logging_in});
+    expected.update({first, authenticating});
     CHECK(expected.awaited({}) == Names{"orders-*"});
     CHECK(expected.awaited({{"missing-clients:orders*"}}).empty());
     expected.give_up();
@@ -372,7 +373,7 @@ TEST_SUITE("clients: expected clients") {
 
   TEST_CASE("a best-effort step requires every instance to reconnect") {
     const auto app = go_client("app");
-    auto expected = expecting({app}, {app}, ExpectedClients::Demand::every_instance);
+    auto expected = expecting({app}, {app}, ExpectedClients::Requirement::every_instance);
     CHECK(verdict(expected, {app}) == Names{"missing-clients:app"});
     CHECK(verdict(expected, {app, app}).empty());
     expected.confirm({app});

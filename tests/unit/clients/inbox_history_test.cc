@@ -43,11 +43,11 @@ struct Pulling {
 
   std::vector<support::FakeConsumer>& consumers() { return jetstream.streams.front().consumers; }
 
-  void take_census() {
-    clients::ClientSnapshot census{clock.now(), clock.now(), {}, misses_clients};
+  void record_clients() {
+    clients::ClientSnapshot snapshot{clock.now(), clock.now(), {}, misses_clients};
     for (auto& one : subscribers) {
       if (!stalled.contains(one.name)) one.messages += one.rate;
-      auto& client = census.clients[one.node].emplace_back();
+      auto& client = snapshot.clients[one.node].emplace_back();
       client.cid = static_cast<std::uint64_t>(&one - subscribers.data());
       client.name = one.name;
       client.account = one.account;
@@ -55,7 +55,7 @@ struct Pulling {
       client.subscriptions_list_detail = {
           {.subject = one.subject, .qgroup = one.queue, .msgs = one.messages}};
     }
-    history.add(census);
+    history.add(snapshot);
   }
 
   void pass(base::nanoseconds time) {
@@ -76,7 +76,7 @@ struct Pulling {
         }
       });
       watch.observe(servers.snapshot(clock.now()), clock.now());
-      take_census();
+      record_clients();
     }
   }
 
@@ -122,8 +122,6 @@ TEST_SUITE("clients: stalled readers") {
     pass(500ms);
     CHECK(watch.lost_pulls().empty());
     CHECK_FALSE(watch.is_unsettled(clock.now()));
-    CHECK(watch.longest_pause().consumer == "APP/ORDERS/DUR");
-    CHECK(watch.longest_pause().duration == 2s);
   }
 
   TEST_CASE_FIXTURE(Pulling, "clients with equal rates are identified only if all have stalled") {
@@ -140,7 +138,8 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified() == expected);
   }
 
-  TEST_CASE_FIXTURE(Pulling, "the workers that share a consumer are identified by their sum") {
+  TEST_CASE_FIXTURE(
+      Pulling, "the workers that share a consumer are identified by their combined message count") {
     subscribers = {{"one", 1}, {"two", 1}};
     pass(10s);
     lose_requests({"one", "two"});
@@ -186,7 +185,6 @@ TEST_SUITE("clients: stalled readers") {
     pass(3s);
     delivers = is_asked = true;
     pass(3s);
-    CHECK(watch.longest_pause().consumer.empty());
     lose_requests();
     pass(4s);
     CHECK(watch.stalled_consumers().empty());

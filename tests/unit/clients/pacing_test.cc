@@ -39,7 +39,7 @@ TEST_SUITE("clients: batches") {
     CHECK(batch(2) == "blue, mailer");
   }
 
-  TEST_CASE("an auth callout service moves alone") {
+  TEST_CASE("an auth callout service is disconnected in a batch of its own") {
     const clients::Connections all = {connection_on("A", 1, "callout", {"$SYS.REQ.USER.AUTH"}),
                                       connection_on("A", 2, "shop")};
     auto candidates = clients_of(all);
@@ -87,7 +87,7 @@ TEST_SUITE("clients: batches") {
       return clients::find_arrivals("A", {orders.client}, before, {before.back(), added});
     };
     auto next = connection_on("B", 2, "orders");
-    CHECK(arrivals_with(next).logging_in.size() == 1);
+    CHECK(arrivals_with(next).authenticating.size() == 1);
     next.client.account = "APP";
     CHECK(arrivals_with(next).missing.size() == 1);
     next.client.subscriptions = 1;

@@ -151,7 +151,9 @@ TEST_SUITE("cluster: damage") {
     CHECK(damage()->truncated == std::set<std::string>{"D"});
   }
 
-  TEST_CASE_FIXTURE(Replicas, "counters that neither agree nor contradict are unknown") {
+  TEST_CASE_FIXTURE(Replicas,
+                    "a comparison is inconclusive if the replica counters neither match nor "
+                    "contradict each other") {
     const auto unknown = [&] {
       return cluster::compare_streams(cluster.snapshot(clock.now())).unknown;
     };

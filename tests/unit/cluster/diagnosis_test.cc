@@ -66,7 +66,9 @@ TEST_SUITE("cluster: diagnosis") {
     CHECK(diagnosis({.is_running = false}).health == Health::down);
   }
 
-  TEST_CASE_FIXTURE(DiagnosisFixture, "closed ports mean a recovery only before the first route") {
+  TEST_CASE_FIXTURE(
+      DiagnosisFixture,
+      "closed ports indicate a store recovery only until the server has had a route") {
     fail_healthz("failed to be ready for connections after 1ms: server, route");
     auto snapshot = now();
     snapshot.nodes.at("D").varz->routes = 0;
@@ -75,7 +77,9 @@ TEST_SUITE("cluster: diagnosis") {
     CHECK(cluster::diagnose(snapshot, "D").health == Health::not_ready);
   }
 
-  TEST_CASE_FIXTURE(DiagnosisFixture, "disabled JetStream needs a restart, and has symptoms") {
+  TEST_CASE_FIXTURE(
+      DiagnosisFixture,
+      "a server with JetStream disabled needs a restart, and its leaderless streams are symptoms") {
     fail_healthz("JetStream not enabled (10076)");
     CHECK(diagnosis().health == Health::jetstream_disabled);
     CHECK(diagnosis().remedy.find("natsctl restart --only D") != std::string::npos);
@@ -118,7 +122,8 @@ TEST_SUITE("cluster: diagnosis") {
     }
   }
 
-  TEST_CASE_FIXTURE(DiagnosisFixture, "a served certificate must be current") {
+  TEST_CASE_FIXTURE(DiagnosisFixture,
+                    "an expired certificate is diagnosed if the server still presents it") {
     CHECK(diagnosis({}).is_healthy());
     CHECK(diagnosis({.invalid_certificate = "Jan 1 00:00:00 2020 GMT"}).health ==
           Health::certificate_expired);
@@ -140,7 +145,7 @@ TEST_SUITE("cluster: diagnosis") {
     CHECK(cluster::diagnose(snapshot, "D").health == Health::unhealthy);
   }
 
-  TEST_CASE("the journal can restore a health from its name") {
+  TEST_CASE("a health state round-trips through its name in the journal") {
     for (const auto health : {Health::down, Health::jetstream_disabled, Health::healthy})
       CHECK(cluster::parse_health(name_of(health)) == health);
     CHECK_FALSE(cluster::parse_health("unknown"));

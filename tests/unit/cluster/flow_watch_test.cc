@@ -187,7 +187,8 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(news.empty());
   }
 
-  TEST_CASE_FIXTURE(Flowing, "a stream with a message every ten seconds may be silent for forty") {
+  TEST_CASE_FIXTURE(Flowing,
+                    "a stream with one message every 10 s is not stalled after 40 s without one") {
     delivers = false;
     for (int i = 0; i < 6; ++i) {
       publishes = false;

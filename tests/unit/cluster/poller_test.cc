@@ -28,7 +28,7 @@ struct PollerFixture {
 }  // namespace
 
 TEST_SUITE("cluster: poller") {
-  TEST_CASE("poll_now returns samples taken after the call") {
+  TEST_CASE("a fresh poll returns samples taken after the call") {
     PollerFixture fixture;
     support::eventually("A answers",
                         [&] { return fixture.poller.fetch().nodes["A"].varz.has_value(); });
@@ -196,7 +196,7 @@ TEST_SUITE("cluster: sample history") {
     CHECK(requested_at(7));
     samples.now += 6s;
     CHECK_FALSE(requested_at(7));
-    CHECK(samples.poll_now("A-1").logins);
+    CHECK(samples.poll_now("A-1").auth_results);
     CHECK(requested_at(8));
     samples.now += 5s;
     CHECK(requested_at(8));  // a login may have been late
@@ -206,7 +206,7 @@ TEST_SUITE("cluster: sample history") {
     CHECK(requested_at(8));
     varz.server_id = "A-2";  // restarted
     CHECK(requested_at(8));
-    CHECK_FALSE(samples.poll_now("A-1").logins);
+    CHECK_FALSE(samples.poll_now("A-1").auth_results);
     samples.now += 6s;
     CHECK(requested_at(std::nullopt));  // unknown number of connections
   }
@@ -252,7 +252,7 @@ TEST_SUITE("cluster: sample history") {
     CHECK(earlier.back()->taken >= samples.now - cluster::SampleHistory::kHistoryWindow - 1s);
   }
 
-  TEST_CASE("a sample refers to the previous one, if that is recent") {
+  TEST_CASE("a sample links to the previous sample only if that is recent") {
     SampleFixture samples;
     CHECK_FALSE(samples.poll_now("A-1", true).previous_poll);
     samples.now += 3s;

@@ -403,7 +403,7 @@ TEST_SUITE("cluster: replica comparison accuracy") {
     }
   }
 
-  TEST_CASE("record the samples" * doctest::skip()) {
+  TEST_CASE("replica samples are recorded from real servers" * doctest::skip()) {
     for (const auto& release : {support::Release::real("2.10"), support::Release::real("newest")}) {
       const auto file =
           support::in_project("tests/unit/cluster/samples/" + release.version + ".json");

@@ -35,7 +35,7 @@ std::set<std::string> names(SystemAccount& system, std::size_t max_responses) {
 }  // namespace
 
 TEST_SUITE("cluster: system account") {
-  TEST_CASE("every server answers for itself, by name and by id, on every release") {
+  TEST_CASE("a system request reaches a server by name or by ID, on every release") {
     for (const auto& release : real_releases()) {
       CAPTURE(release.version);
       const ThreeServers servers(release, false);

@@ -67,7 +67,7 @@ bool is_whole(const cluster::Snapshot& seen) {
 }  // namespace
 
 TEST_SUITE("cluster: system monitoring client") {
-  TEST_CASE("the system account shows what HTTP shows, on every release") {
+  TEST_CASE("monitoring through the system account matches HTTP monitoring, on every release") {
     for (const auto* line : {"2.9", "2.10", "newest"}) {
       CAPTURE(line);
       const ThreeServers servers(Release::real(line));
@@ -90,9 +90,9 @@ TEST_SUITE("cluster: system monitoring client") {
       const auto http = over_http.fetch();
       const auto system = by_system.fetch();
       const std::map<std::string, std::string> rejected = {{"stranger (127.0.0.1)", "stranger"}};
-      CHECK(http.nodes.at("A").logins.value().rejected == rejected);
-      CHECK(system.nodes.at("A").logins.value().rejected == rejected);
-      CHECK(http.nodes.at("B").logins.value().rejected.empty());
+      CHECK(http.nodes.at("A").auth_results.value().rejected == rejected);
+      CHECK(system.nodes.at("A").auth_results.value().rejected == rejected);
+      CHECK(http.nodes.at("B").auth_results.value().rejected.empty());
       for (const auto& server : servers.servers) {
         CAPTURE(server->name());
         CHECK(shown(http.nodes.at(server->name())) == shown(system.nodes.at(server->name())));

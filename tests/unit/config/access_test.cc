@@ -88,7 +88,7 @@ TEST_SUITE("config: authentication") {
     CHECK_FALSE(is_subject({.type = "websocket", .authorized_user = "web"}));
   }
 
-  TEST_CASE("a rejected natsctl login is reported with a remedy") {
+  TEST_CASE("a config that rejects natsctl's credentials is reported with a remedy") {
     const support::Authority authority;
     const support::ServerProcess server(
         {.release = support::Release::real("2.10"),

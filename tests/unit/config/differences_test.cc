@@ -27,7 +27,7 @@ TEST_SUITE("config: differences") {
                         "{ username: b }, { user: a } ] }") == "");
   }
 
-  TEST_CASE("keys and values are named, and users by their names") {
+  TEST_CASE("a config difference names the key and its values, or the user") {
     CHECK(lines_between("max_payload: 10, debug: true", "max_payload: 20, ping_max: 3") ==
           "debug: true → unset\nmax_payload: 10 → 20\nping_max: unset → 3\n");
     CHECK(lines_between("accounts { A { users: [ { user: a } ] } }",
@@ -51,7 +51,7 @@ TEST_SUITE("config: differences") {
       CHECK_MESSAGE(lines.find("hidden") == std::string::npos, lines);
   }
 
-  TEST_CASE("settings are derived as the server derives them") {
+  TEST_CASE("effective settings are derived from a config in the same way as by the server") {
     const auto settings = [](const std::string& text) {
       return config::settings_in(support::server_config(text));
     };

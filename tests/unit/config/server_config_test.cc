@@ -82,7 +82,7 @@ TEST_SUITE("config: server config") {
           std::vector<std::string>{"ONE", "TWO"});
   }
 
-  TEST_CASE("a command line gives config and pid file, in every form that nats-server takes") {
+  TEST_CASE("the config and PID file are read from every argument form that nats-server accepts") {
     using Words = std::vector<std::string>;
     for (const auto& words : {Words{"n", "-c", "a.conf", "-P", "p", "-V"},
                               Words{"n", "--config", "a.conf", "-P", "p", "-V"},
@@ -116,7 +116,7 @@ TEST_SUITE("config: server config") {
     CHECK(config->tree().find("cluster")->find("routes")->items().size() == 2);
   }
 
-  TEST_CASE("a server's arguments win over its config, the last one of each") {
+  TEST_CASE("server arguments override the config, and the last occurrence wins") {
     const support::TempDir dir;
     plan::Node node;
     node.args = {"--config=old.conf",

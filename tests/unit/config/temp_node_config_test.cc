@@ -68,7 +68,8 @@ const std::string kConfig =
 
 TEST_SUITE("config: temporary node config") {
   TEST_CASE(
-      "the temporary node has the member's users, limits and route login, and its own paths") {
+      "the temporary node has the member's users, limits and route credentials, and its own "
+      "paths") {
     Derivation derive;
     derive.dir.file("users.conf", kUsers);
     derive.configs(kConfig, kConfig);

@@ -76,7 +76,8 @@ TEST_SUITE("controller: Argo CD health check") {
     }
   }
 
-  TEST_CASE_FIXTURE(ArgoResource, "a StatefulSet without the label is judged by its Pods") {
+  TEST_CASE_FIXTURE(ArgoResource,
+                    "the health of a StatefulSet without the label follows from its Pods") {
     if (!has_lua()) return support::skip("lua5.1 is not installed");
     labels = "nil";
     status = "updatedReplicas = 1";

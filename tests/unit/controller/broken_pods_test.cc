@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "commands/operations/recovery_restart.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
-#include "upgrade/operations/cure.h"
 
 #include <doctest/doctest.h>
 
@@ -16,8 +16,8 @@ TEST_SUITE("controller: broken Pods") {
         if (is_recovering) server.health_error += ": route";
       });
       cluster.serve();
-      const upgrade::Settings settings;
-      upgrade::Session session(settings, cluster.plan());
+      const commands::Settings settings;
+      commands::Session session(settings, cluster.plan());
       session.source.playbook = session.plan.policy.playbook = "restart";
       session.plan.release.version = cluster.state_of("A").version;
       session.plan.nodes.front().executor.type = "kubernetes";
@@ -28,7 +28,8 @@ TEST_SUITE("controller: broken Pods") {
       pod->state.is_ready = false;
       session.executors["A"] = std::move(pod);
 
-      const auto review = upgrade::review_cure(session, *upgrade::load_playbook(session));
+      const auto review =
+          commands::review_recovery_restart(session, *commands::load_playbook(session));
       REQUIRE(review.has_value() != is_recovering);
       if (!review) continue;
       CHECK(playbook::has_effect(review->preview.steps, playbook::Effect::stages_release));

@@ -176,7 +176,7 @@ TEST_SUITE("controller: decisions") {
   TEST_CASE_FIXTURE(Namespace, "an acceptance for one release applies to no other") {
     set_annotations(
         R"({"natsctl/accept":"config-edited, stream-offline:LOGS","natsctl/accept-for-2.14.5":"no-rollback",
-                        "natsctl/accept-for-2.12.15":"skip-releases"})");
+                        "natsctl/accept-for-2.12.15":"series-skipped"})");
     REQUIRE(decide("nats-0").job);
     CHECK(decide("nats-0").job->accept ==
           Entries{"config-edited", "stream-offline:LOGS", "no-rollback"});
@@ -242,7 +242,7 @@ TEST_SUITE("controller: admission") {
     CHECK_FALSE(evictions.pending("uid of nats-0", now));
   }
 
-  TEST_CASE_FIXTURE(Namespace, "the time limit does not depend on the retry interval") {
+  TEST_CASE_FIXTURE(Namespace, "the eviction timeout does not depend on the retry interval") {
     for (const auto interval : {5s, 60s, 300s}) {
       const auto start = now += 24h;
       while (!admits("nats-0"))

@@ -312,13 +312,13 @@ TEST_SUITE("discover: discover") {
       one.installation.executor = {.type = "ssh", .host = "h1"};
     servers[0].routez.emplace().peers = {{.remote_id = "ID-b"}};
     servers[1].routez.emplace().peers = {{.remote_id = "ID-a"}};
-    CHECK(discover::is_bystander(servers[2], servers));
+    CHECK(discover::is_unrelated(servers[2], servers));
     servers[2].routez.emplace().peers = {{.remote_id = "ID-a"}, {.remote_id = "ID-b"}};
-    CHECK(discover::is_bystander(servers[2], servers));
-    CHECK_FALSE(discover::is_bystander(servers[0], servers));
+    CHECK(discover::is_unrelated(servers[2], servers));
+    CHECK_FALSE(discover::is_unrelated(servers[0], servers));
     servers[2].routez.reset();
     servers[0].varz.cluster.urls = {"h1:6224"};  // a member that has lost its routes
-    CHECK_FALSE(discover::is_bystander(servers[2], servers));
+    CHECK_FALSE(discover::is_unrelated(servers[2], servers));
   }
 
   TEST_CASE("a route or a JetStream peer without a server reveals a member that is down") {
@@ -351,14 +351,15 @@ TEST_SUITE("discover: discover") {
     CHECK_FALSE(cluster::is_peer(peer, "n5"));
   }
 
-  TEST_CASE("a peer that has never responded to a new meta leader is silent") {
+  TEST_CASE("a peer that has never responded to a new meta leader counts as not responding") {
     cluster::MetaPeer listed{.peer = {.name = "n2", .lag = 4}, .domain = {}};  // from 2.12.15
     CHECK(listed.is_silent());
     listed.peer.active = 1s;
     CHECK_FALSE(listed.is_silent());
   }
 
-  TEST_CASE("a member that is down is planned from its config, or else like the others") {
+  TEST_CASE(
+      "the plan entry of a stopped member comes from its config, or else from the other members") {
     auto model = server("eu-nats-1", 0);
     model.varz.http_port = 8222;
     model.installation.executor = {.type = "kubernetes", .pod = "nats-1"};

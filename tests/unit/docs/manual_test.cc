@@ -13,6 +13,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
+#include <map>
 #include <regex>
 #include <set>
 
@@ -150,6 +151,60 @@ TEST_SUITE("manual") {
     check_reference("commands.md", text);
   }
 
+  // Many options are registered in groups, so a command easily gains one that it ignores.
+  TEST_CASE("an option that several commands share is offered only where it has an effect") {
+    const std::string kRuns = "upgrade resume reload restart repair replace";
+    const std::string kTargets = "check upgrade rehearse discover runbook";
+    const std::string kClusters =
+        "check upgrade status rehearse drill discover runbook reload restart repair replace "
+        "add-temp-node remove-temp-node drain rebalance";
+    const std::vector<std::pair<std::string, std::string>> rows = {
+        {"--to --binary --image", kTargets + " add-temp-node"},
+        {"--via", kTargets},
+        {"--playbook", "check upgrade rehearse runbook"},
+        {"--keep-online", "check upgrade rehearse runbook reload restart"},
+        {"--run --run-local --reboot", "check upgrade restart"},
+        {"--ssh --ssh-config --sudo --compose --container --podman --socket", kClusters},
+        {"--statefulset", kClusters + " wait"},
+        {"--namespace --kube-context --kubeconfig", kClusters + " wait controller"},
+        {"--approve --hold-while --notify-file", kRuns},
+        {"--web --web-cert --web-key --web-insecure", kRuns + " report"},
+        {"--report", kRuns + " rehearse"},
+        {"--deadline", kRuns + " rehearse wait"},
+        {"--take-over", kRuns + " rollback abort add-temp-node remove-temp-node"},
+        {"--yes --dry-run", "upgrade rollback drill reload restart repair replace"},
+        {"--accept",
+         kRuns +
+             " check rollback abort rehearse drill add-temp-node remove-temp-node drain rebalance"},
+        {"--config", "rehearse reload"},
+        {"--snapshot", "rehearse discover"},
+        {"--junit", "rehearse report"},
+        {"--server", "sub pub request"},
+        {"--count", "sub pub"},
+        {"--interval", "status drill pub"},
+        {"--timeout", "drill request"}};
+    std::map<std::string, std::set<std::string>> expected;
+    for (const auto& [options, commands] : rows) {
+      const auto names = base::split(commands, ' ');
+      for (const auto& option : base::split(options, ' '))
+        expected[option] = {names.begin(), names.end()};
+    }
+
+    std::map<std::string, std::set<std::string>> offered;
+    const std::regex option("\n  (?:-[a-z],)?(--[a-z-]+)");
+    for (const auto& command : cli::command_table()) {
+      const auto help = natsctl({command.name, "-h"});
+      for (std::sregex_iterator at(help.begin(), help.end(), option), end; at != end; ++at)
+        offered[at->str(1)].insert(command.name);
+    }
+    for (const auto& [name, commands] : offered) {
+      const bool is_shared = commands.size() > 1 && !name.starts_with("--help");
+      CAPTURE(name);
+      if (is_shared || expected.contains(name)) CHECK(commands == expected[name]);
+    }
+    CHECK(offered.size() > expected.size());
+  }
+
   TEST_CASE("the help fits one screen, and names every command") {
     const auto help = natsctl({"--help"});
     const auto lines = base::split(help, '\n');
@@ -173,7 +228,8 @@ TEST_SUITE("manual") {
   TEST_CASE("the reference of findings is current") {
     std::string text =
         "# Findings\n\n`natsctl explain ID` prints the same explanations. "
-        "[Findings and risks](../concepts/findings.md) shows how to accept a risk.\n";
+        "[Findings and risks](../concepts/findings.md) shows how to accept a risk. The IDs of "
+        "risks are stable, whereas those of errors and notes may change.\n";
     const auto kinds = finding_kinds();
     for (const auto& [severity, heading] :
          {std::pair("risk", "Risks"), {"error", "Errors"}, {"note", "Notes"}}) {
@@ -209,7 +265,8 @@ TEST_SUITE("manual") {
   TEST_CASE("the reference of playbooks is current") {
     std::string text =
         "# Playbook actions and conditions\n\n[Playbooks](../../playbooks/README.md) shows how "
-        "to use them.\n\n## Order\n\n| Word | Meaning |\n|---|---|\n";
+        "to use them. They are experimental, and may change.\n\n## Order\n\n| Word | Meaning "
+        "|\n|---|---|\n";
     for (const auto& word : playbook::order_words())
       text += fmt::format("| `{}` | {} |\n", word.name, word.meaning);
     text +=

@@ -8,7 +8,8 @@ using findings::Finding;
 using findings::Severity;
 
 TEST_SUITE("acceptances") {
-  TEST_CASE("an ID covers every subject of that risk, and no other risk") {
+  TEST_CASE(
+      "accepting an ID without a subject covers every subject of that risk, and no other risk") {
     const Acceptances accepted{{"stream-offline"}};
     CHECK(accepted.covers("stream-offline", "APP/ORDERS"));
     CHECK(accepted.covers("stream-offline"));
@@ -16,14 +17,14 @@ TEST_SUITE("acceptances") {
     CHECK_FALSE(accepted.covers("no-rollback"));
   }
 
-  TEST_CASE("a subject covers only itself") {
+  TEST_CASE("accepting a risk for one subject does not accept it for other subjects") {
     const Acceptances accepted{{"no-rollback:n1"}};
     CHECK(accepted.covers("no-rollback", "n1"));
     CHECK_FALSE(accepted.covers("no-rollback", "n10"));
     CHECK_FALSE(accepted.covers("no-rollback"));
   }
 
-  TEST_CASE("a stream may be named without its account, and includes its consumers") {
+  TEST_CASE("an accepted stream may omit its account, and includes its consumers") {
     for (const auto* entry : {"x:ORDERS", "x:APP/ORDERS", "x:APP/*", "x:*"}) {
       CAPTURE(entry);
       CHECK(Acceptances{{entry}}.covers("x", "APP/ORDERS"));
@@ -34,7 +35,7 @@ TEST_SUITE("acceptances") {
     CHECK_FALSE(Acceptances{{"x:ORDERS/worker"}}.covers("x", "APP/ORDERS"));
   }
 
-  TEST_CASE("an error blocks even if it is accepted, a risk only until then, a note never") {
+  TEST_CASE("an error always blocks, a risk blocks until it is accepted, and a note never blocks") {
     const Acceptances accepted{{"x"}};
     CHECK(blocks(Finding{"x", Severity::error}, accepted));
     CHECK(blocks(Finding{"y", Severity::risk}, accepted));

@@ -208,7 +208,7 @@ TEST_SUITE("gates: what conditions report") {
                       "A: still advertises c:1"}});
   }
 
-  TEST_CASE_FIXTURE(Scene, "users are unknown if a config cannot be read") {
+  TEST_CASE_FIXTURE(Scene, "the comparison of users is unknown if a config cannot be read") {
     start_temp();
     CHECK(outcome_of(results("same-auth-config")).starts_with("unknown: A: "));
   }

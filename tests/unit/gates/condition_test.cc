@@ -82,7 +82,7 @@ TEST_SUITE("gates: conditions") {
     }
   }
 
-  TEST_CASE("the main cause is damage, or else what most conditions report") {
+  TEST_CASE("a gate's main cause is damage, or else the cause that most conditions report") {
     using gates::ConditionStatus;
     std::vector<gates::ConditionResult> results = {
         {"full-mesh", "A", ConditionStatus::met, "routes to B", ""},
@@ -198,7 +198,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.is_met("capacity-for-clients"));
   }
 
-  TEST_CASE("a healthy server without routes is no part of the mesh") {
+  TEST_CASE("a healthy server without routes is not part of the mesh") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.cut_off = {"B"}; });
     CHECK(fixture.is_met("healthz-ok"));
@@ -302,19 +302,19 @@ TEST_SUITE("gates: conditions") {
     };
     fixture.change("B", [&](auto& b) {
       b.clients = {"orders-9"};
-      b.logins = instances("orders", 2);
+      b.auth_results = instances("orders", 2);
     });
     fixture.before =
         support::make_baseline(fixture.plan, fixture.cluster.snapshot(fixture.clock.now()));
     fixture.change("A", [&](auto& a) {
       a.restart("2.10.29");
-      a.logins = instances("stranger", 9);
+      a.auth_results = instances("stranger", 9);
     });
     CHECK(fixture.is_met("no-new-auth-failures"));
     // Two instances always fail, and one more failure is tolerated.
-    fixture.change("A", [&](auto& a) { a.logins = instances("orders", 3); });
+    fixture.change("A", [&](auto& a) { a.auth_results = instances("orders", 3); });
     CHECK(fixture.is_met("no-new-auth-failures"));
-    fixture.change("A", [&](auto& a) { a.logins = instances("orders", 4); });
+    fixture.change("A", [&](auto& a) { a.auth_results = instances("orders", 4); });
     CHECK(mentions(fixture.unmet("no-new-auth-failures"), "2 clients: orders-2, orders-3"));
     CHECK(fixture.unmet("no-new-auth-failures").blames_change);
     fixture.change("B", [](auto& b) { b.clients.clear(); });
@@ -323,7 +323,7 @@ TEST_SUITE("gates: conditions") {
       fixture.before["A"].clients = 20;
     }
     SUBCASE("the old release rejects them as well") {
-      fixture.change("B", [&](auto& b) { b.logins = instances("orders", 4); });
+      fixture.change("B", [&](auto& b) { b.auth_results = instances("orders", 4); });
     }
     SUBCASE("the server has accepted the application since") {
       fixture.change("A", [](auto& a) { a.clients = {"orders-2"}; });

@@ -79,9 +79,9 @@ TEST_SUITE("gates: waiter") {
     jetstream.show(gate.cluster);
     const auto waited = gate.wait();
     CHECK(waited.end == End::failed);
-    CHECK(waited.took == gates::kPatience);
+    CHECK(waited.took == gates::kGracePeriod);
     CHECK(waited.status(*gate.step.gate).error().risks ==
-          std::vector<std::string>{"stream-lost:APP/ORDERS"});
+          std::vector<std::string>{"memory-only-data:APP/ORDERS"});
   }
 
   TEST_CASE("one bad sample restarts the stable period") {

@@ -66,7 +66,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK(fixture.is_met(kStop));
   }
 
-  TEST_CASE("a server without JetStream data is unknown") {
+  TEST_CASE("JetStream conditions are unknown for a server without JetStream data") {
     JetStreamFixture fixture;
     auto seen = fixture.now();
     seen.nodes["B"].jetstream.reset();

@@ -329,7 +329,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met(kStop));
     fixture.jetstream.streams.back().storage = "memory";
     fixture.show_twice();
-    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/JOB"});
+    CHECK(fixture.risks("loss-accepted") == Risks{"memory-only-data:APP/JOB"});
     CHECK(fixture.evaluate({"loss-accepted"}).front().is_lasting);
     fixture.jetstream.streams.back().messages = 0;
     fixture.show_twice();
@@ -349,7 +349,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.jetstream.streams.clear();
     fixture.show_twice(standalone);
     CHECK(fixture.risks("no-stream-data-lost") ==
-          Risks{"store-lost:APP/ONE", "store-lost:APP/TWO"});
+          Risks{"store-not-persistent:APP/ONE", "store-not-persistent:APP/TWO"});
   }
 
   TEST_CASE("acknowledged messages that reappear are detected") {
@@ -588,7 +588,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
     fixture.plan.policy.accept = {{"stream-offline:SINGLE", "stream-offline:APP/PAIR"}};
     CHECK(fixture.is_met(kStop));
-    fixture.plan.policy.accept = {{"stream-offline:OTHER/*", "stream-lost", "single-server"}};
+    fixture.plan.policy.accept = {{"stream-offline:OTHER/*", "memory-only-data", "single-server"}};
     CHECK_FALSE(fixture.is_met(kStop));
     fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(fixture.is_met(kStop));
@@ -600,7 +600,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(has(fixture.unmet("loss-accepted"),
               "stream APP/CACHE stores its 100 messages only in memory on D"));
-    fixture.plan.policy.accept = {{"stream-lost:CACHE"}};
+    fixture.plan.policy.accept = {{"memory-only-data:CACHE"}};
     CHECK(fixture.is_met(kStop));
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
     fixture.show_twice();
@@ -626,10 +626,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.plan.policy.accept = {{"stream-offline"}};
     const auto unmet = fixture.unmet("loss-accepted");
     CHECK(has(unmet, "consumer APP/ORDERS/ONE stores its acks only in memory on D"));
-    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/ONE"});
+    CHECK(fixture.risks("loss-accepted") == Risks{"memory-only-data:APP/ORDERS/ONE"});
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
-    fixture.plan.policy.accept.add("stream-lost:APP/ORDERS/ONE");
+    fixture.plan.policy.accept.add("memory-only-data:APP/ORDERS/ONE");
     CHECK(fixture.is_met(kStop));
 
     // The stream has three replicas; its consumers are now in memory as well.
@@ -653,7 +653,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     with_policy("explicit");
     CHECK(fixture.is_met({"offline-accepted"}));
     CHECK(has(fixture.unmet("loss-accepted"), "consumer APP/ORDERS/R4nd0m stores"));
-    CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/*"});
+    CHECK(fixture.risks("loss-accepted") == Risks{"memory-only-data:APP/ORDERS/*"});
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
@@ -695,7 +695,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
 
   TEST_CASE("accepting the loss of memory streams does not hide the loss of replicated data") {
     JetStreamFixture fixture(FakeStream{.consumers = {{}}});
-    fixture.plan.policy.accept = {{"stream-lost", "store-lost", "stream-offline"}};
+    fixture.plan.policy.accept = {{"memory-only-data", "store-not-persistent", "stream-offline"}};
     fixture.stream().consumers[0].ack_floor = 0;
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
     fixture.show_twice();

@@ -142,7 +142,7 @@ TEST_SUITE("gates: rejoining") {
                     "a single rejected leaf node is significant if the old version accepts it") {
     cluster.change("D", [](auto& d) {
       d.restart("2.10.29");
-      d.logins.rejected = {{"edge (10.0.0.7)", "edge"}};
+      d.auth_results.rejected = {{"edge (10.0.0.7)", "edge"}};
     });
     auto seen = now();
     seen.nodes.at("A").leafz = nats::Leafz{.leafs = {{.name = "edge"}}};
@@ -152,7 +152,7 @@ TEST_SUITE("gates: rejoining") {
       seen.nodes.at("A").leafz.reset();
     }
     SUBCASE("the old release rejects it, too") {
-      seen.nodes.at("B").logins = seen.nodes.at("D").logins;
+      seen.nodes.at("B").auth_results = seen.nodes.at("D").auth_results;
     }
     CHECK_FALSE(canary::find_locked_out(before, seen, "D").is_significant());
   }

@@ -267,7 +267,7 @@ TEST_SUITE("gates: losses in a restart") {
       stream().storage = "memory";
     }
     SUBCASE("store") {
-      plan.policy.accept.add("store-lost:ORDERS");
+      plan.policy.accept.add("store-not-persistent:ORDERS");
     }
     stop();
     jetstream.streams.erase(jetstream.streams.begin());

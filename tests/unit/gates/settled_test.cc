@@ -6,7 +6,7 @@
 using namespace jetstream_fixture;
 
 TEST_SUITE("gates: settled") {
-  TEST_CASE("a single 'not current' of a healthy server is tolerated") {
+  TEST_CASE("a healthy server may be reported as 'not current' in a single sample") {
     JetStreamFixture fixture;
     const auto evaluate = [&](const std::string& version, const std::string& error, bool healthy) {
       auto seen = fixture.now();

@@ -3,7 +3,7 @@
 #include "cluster/raft_groups.h"
 #include "gates/conditions.h"
 #include "nats/links.h"
-#include "playbook/forecast.h"
+#include "playbook/drain_policy.h"
 #include "playbook/node_order.h"
 #include "probe/traffic_probe.h"
 #include "run/baseline.h"
@@ -161,7 +161,7 @@ TEST_SUITE("gates: super-cluster") {
     CHECK_FALSE(fixture.is_met("leafnodes-connected"));
   }
 
-  TEST_CASE("the baseline of links and logins round-trips through the journal") {
+  TEST_CASE("the baseline of links and auth results round-trips through the journal") {
     SuperCluster fixture;
     CHECK(fixture.before["A"].gateways == std::set<std::string>{"WEST"});
     CHECK(fixture.before["L"].is_leaf_of_member);

@@ -120,7 +120,7 @@ TEST_SUITE("nats: config parser") {
     CHECK(text_of("'true'") == "true");
   }
 
-  TEST_CASE("text comes bare, quoted, escaped or as a block") {
+  TEST_CASE("a string may be unquoted, quoted, escaped or a block") {
     CHECK(text_of("abc.>") == "abc.>");
     CHECK(text_of("nats://a:b@c:1#d//e") == "nats://a:b@c:1#d//e");
     CHECK(text_of("'a\\n\"b'") == "a\\n\"b");

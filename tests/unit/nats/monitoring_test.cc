@@ -160,7 +160,7 @@ TEST_SUITE("nats: monitoring") {
     CHECK(bad->error == "no leader");
   }
 
-  TEST_CASE("a page that is not a NATS server's is an error") {
+  TEST_CASE("a response that is not from a NATS server is an error") {
     CHECK_FALSE(Varz::from_json(Json::array()));
     CHECK_FALSE(Varz::from_json(*Json::parse(R"({"hello":"world"})")));
     CHECK_FALSE(nats::Healthz::from_json(Json("ok")));

@@ -6,7 +6,7 @@
 using namespace nats;
 
 TEST_SUITE("nats: server info") {
-  TEST_CASE("INFO is written in the order nats-server writes it, without what is not set") {
+  TEST_CASE("INFO is written in nats-server's field order, and omits unset fields") {
     ServerInfo info;
     info.server_id = "NABC";
     info.server_name = "a";
@@ -64,7 +64,7 @@ TEST_SUITE("nats: server info") {
     CHECK_FALSE(connect->headers);
   }
 
-  TEST_CASE("a second CONNECT changes only what it names") {
+  TEST_CASE("a second CONNECT changes only the fields that it contains") {
     const auto first = read_client_connect(R"({"verbose":false,"name":"one","Headers":true})");
     REQUIRE(first);
     CHECK(first->headers);
@@ -75,7 +75,7 @@ TEST_SUITE("nats: server info") {
     CHECK_FALSE(read_client_connect(R"({"verbose":"no"})"));
   }
 
-  TEST_CASE("CONNECT of a dialing server reads as real servers write it") {
+  TEST_CASE("the CONNECT of a route has the same format as that of real servers") {
     RouteConnect connect;
     connect.user = "u";
     connect.pass = "p";

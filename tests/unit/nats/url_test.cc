@@ -7,7 +7,7 @@ using nats::HostPort;
 using nats::Url;
 
 TEST_SUITE("nats: url") {
-  TEST_CASE("an address names a host and a port") {
+  TEST_CASE("an address is parsed into a host and a port") {
     CHECK(HostPort::parse("127.0.0.1:4222")->text() == "127.0.0.1:4222");
     CHECK(HostPort::parse("[::1]:4222")->host == "::1");
     CHECK(HostPort::parse("[::1]:4222")->text() == "[::1]:4222");
@@ -17,14 +17,14 @@ TEST_SUITE("nats: url") {
     CHECK(HostPort::parse("example.net:-1", 4222)->port == 4222);
   }
 
-  TEST_CASE("a wrong address is refused") {
+  TEST_CASE("an invalid address is rejected") {
     for (const char* text : {"host:abc", "host:70000", "a:b:1", "[::1", "[::1]4222", "host:"}) {
       CAPTURE(text);
       CHECK_FALSE(HostPort::parse(text));
     }
   }
 
-  TEST_CASE("a server's URL comes with or without scheme, user and port") {
+  TEST_CASE("the scheme, user and port of a server URL are optional") {
     const Url full = *Url::parse("nats-route://bob:s3cret@b.example.net:6222/");
     CHECK(full.scheme == "nats-route");
     CHECK(full.user == "bob");

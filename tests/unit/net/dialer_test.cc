@@ -86,7 +86,7 @@ TEST_SUITE("net: the dialer") {
     CHECK(host.status().failure.empty());
   }
 
-  TEST_CASE("a broken tunnel is not a stopped server") {
+  TEST_CASE("a broken tunnel is not reported as a stopped server") {
     const TunneledHost host(kBehindFirewall);
     std::optional<support::ServerProcess> server(support::ServerSettings{});
     const auto address = host.at(server->port());
@@ -114,7 +114,7 @@ TEST_SUITE("net: the dialer") {
     CHECK_FALSE(net::refuses_connections(closed, 10s));
   }
 
-  TEST_CASE("the loopback of a remote host is never that of this host") {
+  TEST_CASE("the loopback address of a remote host never connects to the local host") {
     const support::ServerProcess server({});
     const plan::Node node{.client = {"127.0.0.1", server.port()},
                           .executor = {.type = "ssh", .host = "ann@h1"}};

@@ -12,7 +12,7 @@ TEST_SUITE("output: live view") {
         {.condition = "loss-accepted",
          .node = "B",
          .actual = "stream APP/CACHE has its messages only in the memory of B",
-         .expected = "three replicas, or --accept stream-lost:APP/CACHE"});
+         .expected = "three replicas, or --accept memory-only-data:APP/CACHE"});
     output::ProgressState progress;
     progress.state.current = "B/wait";
     progress.conditions = waiting.conditions;
@@ -20,13 +20,13 @@ TEST_SUITE("output: live view") {
         waiting.conditions.back().actual + ", expected " + waiting.conditions.back().expected;
     output::Terminal terminal{.smart = true};
     const auto quiet = base::join(output::render(progress, {}, terminal), "\n");
-    CHECK(quiet.find("stream-lost:APP/CACHE") != std::string::npos);
+    CHECK(quiet.find("memory-only-data:APP/CACHE") != std::string::npos);
     CHECK(quiet.find("loss-accepted") == std::string::npos);
     terminal.verbose = true;
     const auto screen = base::join(output::render(progress, {}, terminal), "\n");
     CAPTURE(screen);
     CHECK(screen.find("✗ loss-accepted") < screen.find("✓"));
-    CHECK(screen.find("stream-lost:APP/CACHE") != std::string::npos);
+    CHECK(screen.find("memory-only-data:APP/CACHE") != std::string::npos);
   }
 
   TEST_CASE("the forecast for the remaining members is adjusted by the measured durations") {

@@ -79,8 +79,8 @@ TEST_SUITE("output: notifications") {
     CHECK(webhook.accepted("text").back().ends_with("`natsctl resume run-1`"));
   }
 
-  TEST_CASE_FIXTURE(NotifiedRun,
-                    "the wait for a webhook that hangs is bounded, and names what is lost") {
+  TEST_CASE_FIXTURE(
+      NotifiedRun, "the wait for a hanging webhook is bounded, and reports the undelivered posts") {
     ScriptedServer webhook;
     webhook.respond({ScriptedServer::kHang});
     output::Notifier notifier(
@@ -109,7 +109,7 @@ TEST_SUITE("output: notifications") {
     CHECK(webhook.accepted("event") == EventNames{"run_paused"});
   }
 
-  TEST_CASE("a post uses https, the login of its URL, and the proxy") {
+  TEST_CASE("a post uses HTTPS, the credentials in its URL, and the proxy") {
     support::Authority authority;
     const ScriptedServer secure(authority.issue("hooks", "hooks"));
     const auto post = [](const std::string& url) {

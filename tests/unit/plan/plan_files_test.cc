@@ -39,7 +39,7 @@ struct Cluster {
 }  // namespace
 
 TEST_SUITE("plan: files a plan names") {
-  TEST_CASE("a plan whose files are all there has no problem") {
+  TEST_CASE("a plan is valid if all the files that it references exist") {
     Cluster cluster;
     CHECK(cluster.problems_of(kRight) == "");
   }

@@ -51,7 +51,7 @@ TEST_SUITE("plan: plan reader") {
     CHECK(plan->nodes[1].client.text() == "127.0.0.1:4333");
     CHECK(plan->nodes[1].line == 9);
     CHECK(plan->policy.drain.grace == 10s);
-    CHECK(plan->policy.playbook == "temp-node");
+    CHECK(plan->policy.playbook == "upgrade");
     CHECK_FALSE(plan->probe);
   }
 
@@ -108,7 +108,7 @@ TEST_SUITE("plan: plan reader") {
     CHECK(plan->temp_node->node.executor.is_plain_process());
   }
 
-  TEST_CASE("a temporary Pod is located with the member that it copies") {
+  TEST_CASE("a temporary Pod uses the namespace and context of the member that it copies") {
     const auto image = with("  version: 2.10.29", "  version: 2.10.29\n  image: 'nats:2'");
     const auto member = with("monitor: 127.0.0.1:8333 }",
                              "monitor: 127.0.0.1:8333, executor: { type: kubernetes, pod: nats-0, "
@@ -240,7 +240,7 @@ hooks: { before_node: "echo ${X} {node}" }
     CHECK(read(copies).problems.find("'A' is excluded") != std::string::npos);
   }
 
-  TEST_CASE("a version may carry a v, which no server reports") {
+  TEST_CASE("a leading v is removed from the version in a plan") {
     CHECK(read(with("2.10.29", "v2.10.29")).plan->release.version == "2.10.29");
   }
 }

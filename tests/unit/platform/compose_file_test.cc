@@ -125,7 +125,7 @@ TEST_SUITE("platform: the image in the files of a Compose project") {
     named.check_edit("2.9.10", "2.10.27");
   }
 
-  TEST_CASE("the services that share the value are known") {
+  TEST_CASE("all services that share an image value are found") {
     const auto source = single_file(
                             "x-nats: &nats { image: nats }\n"
                             "services: { a: *nats, b: { <<: *nats }, c: { image: nats } }")
@@ -156,7 +156,7 @@ TEST_SUITE("platform: the image in the files of a Compose project") {
     }
   }
 
-  TEST_CASE("the command for the operator makes the same edit") {
+  TEST_CASE("the printed command makes the same edit as natsctl") {
     for (const auto* text : {"# nats\nservices:\n  a:\n    image: «»\n  b:\n    image: nats\n",
                              "services: { nats: { command: [a.b] }, a: { image: '«»' } }\n"}) {
       CAPTURE(text);

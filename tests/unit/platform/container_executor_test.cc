@@ -172,7 +172,7 @@ TEST_SUITE("platform: images are staged") {
     }
   }
 
-  TEST_CASE("an archive is loaded instead, and must hold the image") {
+  TEST_CASE("an image archive is loaded instead of a pull, and must contain the image") {
     ContainerFixture fixture;
     fixture.release.image = "nats:9";
     fixture.release.image_archive = fixture.dir.file("nats.tar", "");
@@ -239,7 +239,8 @@ TEST_SUITE("platform: images are staged") {
       CHECK(platform::member_name(name) == name);
   }
 
-  TEST_CASE("a container that an interrupted Compose has not renamed yet is the node's") {
+  TEST_CASE(
+      "a container that an interrupted Compose has not renamed yet still belongs to its node") {
     ContainerFixture fixture;
     auto left = *Json::parse(recorded("container"));
     const auto path = "/containers/" + left["Id"].text();

@@ -244,7 +244,7 @@ TEST_SUITE("platform: container spec") {
     CHECK(address(copied("podman")) == "");
   }
 
-  TEST_CASE("further networks are joined one by one") {
+  TEST_CASE("a copied container joins its additional networks one by one") {
     auto networks = recorded("docker", "container")["NetworkSettings"];
     auto all = networks["Networks"];
     all.set("metrics", Json::object({{"Aliases", Json(std::vector<std::string>{"nats"})}}));
@@ -282,7 +282,7 @@ TEST_SUITE("platform: container spec") {
     CHECK(recipe.body["HostConfig"]["Ulimits"].items().at(0)["Name"].text() == "nofile");
   }
 
-  TEST_CASE("a trial sees the server's files, and can change nothing") {
+  TEST_CASE("a trial container can read the server's files, but cannot change them") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       const auto model = container(engine);
@@ -334,7 +334,7 @@ TEST_SUITE("platform: container audit") {
     CHECK(stops(changed("podman",
                         {"Config", "Labels"},
                         Json::object({{"PODMAN_SYSTEMD_UNIT", "nats.service"}})),
-                "executor-mismatch"));
+                "plan-mismatch"));
   }
 
   TEST_CASE("a dynamic address is reported if the plan depends on it") {

@@ -41,7 +41,7 @@ TEST_SUITE("platform: container units") {
     CHECK(*back == "");
   }
 
-  TEST_CASE("a unit that names another image is left alone") {
+  TEST_CASE("a unit that names a different image is not changed") {
     const auto other = drop_in_for(kGenerated, {"redis:7"}, "redis:8");
     REQUIRE_FALSE(other);
     CHECK(other.error().code == base::ErrorCode::not_found);

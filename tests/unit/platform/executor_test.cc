@@ -55,7 +55,7 @@ struct LocalHost : support::TestHost {
 struct LocalCommandHost : LocalHost {
   LocalCommandHost() {
     node.executor.start = fmt::format(
-        "setsid \"$NATSCTL_PROGRAM\" -a 127.0.0.1 -p {} >>{}/server.log 2>&1 </dev/null &",
+        "setsid \"$NATSCTL_BINARY\" -a 127.0.0.1 -p {} >>{}/server.log 2>&1 </dev/null &",
         node.client.port,
         node.executor.dir.string());
     again();
@@ -91,7 +91,8 @@ TEST_SUITE("platform: process executor") {
     }
   }
 
-  TEST_CASE("the log of a process tells a crash from a shutdown, even after it was replaced") {
+  TEST_CASE(
+      "the log of a process distinguishes a crash from a shutdown, even after it was replaced") {
     std::unique_ptr<LocalHost> host = std::make_unique<LocalHost>();
     auto args = host->args();
     std::string killed = "crashed (probably SIGKILL)";
@@ -179,7 +180,7 @@ TEST_SUITE("platform: process executor") {
     auto args = host.args();
     args.insert(args.end(),
                 {"-js", "-sd", store.path(), "-m", std::to_string(host.node.monitor.port)});
-    const auto command = "\"$NATSCTL_PROGRAM\" " + base::join(args, " ");
+    const auto command = "\"$NATSCTL_BINARY\" " + base::join(args, " ");
     SUBCASE("a plain process") {}
     SUBCASE("a start command") {
       host.node.executor.start = command + " &";
@@ -208,10 +209,8 @@ TEST_SUITE("platform: process executor") {
       const support::StalledStore store;
       LocalHost host;
       const auto pid_file = host.dir / "pid";
-      host.node.executor.start =
-          fmt::format("\"$NATSCTL_PROGRAM\" -js -sd {} & printf $! >{}; false",
-                      store.path(),
-                      pid_file.string());
+      host.node.executor.start = fmt::format(
+          "\"$NATSCTL_BINARY\" -js -sd {} & printf $! >{}; false", store.path(), pid_file.string());
       host.again();
       REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
       REQUIRE(host.executor->activate(support::new_server().version));
@@ -257,7 +256,7 @@ TEST_SUITE("platform: process executor") {
     host.again();
     CHECK(host.facts().active_release == "2.9.10");
     CHECK(host.facts().running->release == "2.9.10");
-    CHECK(*base::sha256_of_file(*host.executor->program("2.9.10")) ==
+    CHECK(*base::sha256_of_file(*host.executor->binary_path("2.9.10")) ==
           *base::sha256_of_file(old_server().binary));
 
     server.stop();

@@ -175,7 +175,7 @@ TEST_SUITE("platform: hosts") {
     const auto drains = audit_of("ExecStop", "ExecStop={ argv[]=/bin/kill -s SIGUSR2 $MAINPID }");
     CHECK_FALSE(reports(drains, "abrupt-stop", "ExecStop"));
     CHECK(reports(drains, "abrupt-stop", "1m30s"));
-    CHECK(problem_ids(audit_of("LoadState", "LoadState=not-found")) == Ids{"executor-mismatch"});
+    CHECK(problem_ids(audit_of("LoadState", "LoadState=not-found")) == Ids{"plan-mismatch"});
     CHECK(problem_ids(audit_of("LoadState", "LoadState=masked")) == Ids{"unit-unusable"});
     CHECK(problem_ids(audit_of("UnitFileState", "UnitFileState=masked-runtime")) ==
           Ids{"unit-unusable"});
@@ -214,7 +214,7 @@ TEST_SUITE("platform: hosts") {
     CHECK(problems("/bin/nats-server -c /a b.conf --port=4222").empty());
     CHECK(problems("/bin/nats-server $OPTS --port=${PORT}").empty());
     CHECK(problems("/bin/wrapper start").empty());
-    CHECK(problems("/bin/nats-server $OPTS") == support::Ids{"unit-command-changes"});
+    CHECK(problems("/bin/nats-server $OPTS") == support::Ids{"command-line-changes"});
   }
 
   TEST_CASE("process attributes that a restart by the unit would lose block the upgrade") {

@@ -186,7 +186,7 @@ struct PendingChange : Pods {
     platform::Executors executors;
     executors[node.name] = platform::make_executor(node);
     return support::problem_ids(checks::check_configs(
-        {.occasion = checks::Occasion::before_run,
+        {.phase = checks::CheckPhase::before_run,
          .plan = {},
          .steps = {},
          .release_change = playbook::ReleaseChange::none,
@@ -536,7 +536,7 @@ TEST_SUITE("platform: kubernetes executor") {
     other.executor.pod = "nats-1";
     const auto peer = platform::make_executor(other);
     REQUIRE(peer->stage(host.to_stage(new_server())));
-    CHECK(*peer->program(new_server().version) == "image:" + pinned);
+    CHECK(*peer->binary_path(new_server().version) == "image:" + pinned);
   }
 
   TEST_CASE("trials adapt to a quota with room for one, and to a LimitRange with a minimum") {

@@ -14,7 +14,7 @@ TEST_SUITE("platform: last output") {
     CHECK(platform::lines_of_process(before, 13) == "");
   }
 
-  TEST_CASE("in a container every server is process 1") {
+  TEST_CASE("the last output of a container is found although every server in it has PID 1") {
     CHECK(platform::lines_of_process("[1] [INF] Starting\n[1] [FTL] no\n", 4711) ==
           "[1] [INF] Starting\n[1] [FTL] no");
   }

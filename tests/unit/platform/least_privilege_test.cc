@@ -105,12 +105,12 @@ TEST_SUITE("platform: least privilege") {
     CHECK(context.output_file(1)->path == odd / "out\nuser 3");
   }
 
-  TEST_CASE_FIXTURE(SharedHost, "the running binary replaces another one of its version") {
+  TEST_CASE_FIXTURE(SharedHost, "the running binary replaces a staged binary of the same version") {
     const auto& version = support::old_server().version;
     REQUIRE(executor->stage({version, dir.file("faulty", "#!/bin/sh\nexit 1\n"), ""}));
     start_with(R"(exec "$@")");
     restart_server();
-    CHECK(*base::sha256_of_file(*executor->program(version)) ==
+    CHECK(*base::sha256_of_file(*executor->binary_path(version)) ==
           *base::sha256_of_file(support::old_server().binary));
   }
 
@@ -133,7 +133,7 @@ TEST_SUITE("platform: least privilege") {
     SUBCASE("natsctl starts the server") {}
     SUBCASE("the operator's command starts it") {
       node.executor.start = fmt::format(
-          "setsid setpriv --reuid 4711 \"$NATSCTL_PROGRAM\" -a 127.0.0.1 -p {} >/dev/null 2>&1 &",
+          "setsid setpriv --reuid 4711 \"$NATSCTL_BINARY\" -a 127.0.0.1 -p {} >/dev/null 2>&1 &",
           node.client.port);
       again();
     }
@@ -249,7 +249,7 @@ TEST_SUITE("platform: least privilege") {
     CHECK_FALSE(fs::exists(node.executor.dir));
   }
 
-  TEST_CASE_FIXTURE(SharedHost, "a temporary node is known by the record of its start") {
+  TEST_CASE_FIXTURE(SharedHost, "a temporary node is recognized by the record of its start") {
     const auto config = dir.file("state/A.conf", "listen: " + node.client.text());
     const auto found = [&] {
       return platform::inspect_local_server(node.client)->temp_node_config;

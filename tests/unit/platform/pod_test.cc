@@ -208,7 +208,7 @@ TEST_SUITE("platform: pods") {
     CHECK(reports(found, "abrupt-stop"));
     // The containers share a process namespace, and the plan does not identify the server's
     // process.
-    CHECK(problem_ids(found) == Ids{"executor-mismatch"});
+    CHECK(problem_ids(found) == Ids{"plan-mismatch"});
     auto named = node();
     named.pid_file = "/var/run/nats/nats.pid";
     CHECK(problem_ids(audit_pod(set_of(), pod_of(reported), named, healthy_context())).empty());
@@ -334,7 +334,7 @@ TEST_SUITE("platform: pods") {
     CHECK_FALSE(has_command("bus", "nats:2.11.9,extraResources[0].kind=RoleBinding"));
   }
 
-  TEST_CASE("a trial has the kinds of resources of a member, in small amounts") {
+  TEST_CASE("a trial Pod requests the same kinds of resources as a member, in small amounts") {
     const auto resources_for = [](const char* of_member) {
       const auto pods = with_container(
           recorded("statefulset")["spec"]["template"], "resources", *Json::parse(of_member));
@@ -347,7 +347,7 @@ TEST_SUITE("platform: pods") {
           R"({"requests":{"cpu":"10m","memory":"32Mi"},"limits":{"memory":"256Mi"}})");
   }
 
-  TEST_CASE("a trial is as isolated as a member") {
+  TEST_CASE("a trial Pod is as isolated as a member") {
     const auto isolation = *Json::parse(R"({"runtimeClassName":"gvisor","hostUsers":false,
         "securityContext":{"runAsUser":1000},"affinity":{"nodeAffinity":{}}})");
     const auto set =
@@ -370,7 +370,7 @@ TEST_SUITE("platform: pods") {
     CHECK_FALSE(is_accepted("{"));
   }
 
-  TEST_CASE("the fields that natsctl has patched go back to their managers") {
+  TEST_CASE("the fields that natsctl has patched are returned to their field managers") {
     const auto before = *Json::parse(R"([
         {"manager":"helm","time":"1","fieldsV1":{"f:image":{},"f:args":{}}},
         {"manager":"other","time":"1","fieldsV1":{"f:labels":{}}},

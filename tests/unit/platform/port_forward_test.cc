@@ -53,7 +53,8 @@ TEST_SUITE("platform: port forwarding to a Pod") {
     CHECK(net::receive_exactly(**socket, 1, soon()).error().code == base::ErrorCode::io);
   }
 
-  TEST_CASE_FIXTURE(ScriptedApi, "only a refusal in the Pod says that its port is closed") {
+  TEST_CASE_FIXTURE(ScriptedApi,
+                    "a port counts as closed only if the Pod itself refuses the connection") {
     const auto ended = kSwitched + data_frame(3, "", 1);
     const auto code = [&](const std::string& response) { return forward(response).error().code; };
     CHECK(code(ended + data_frame(1, "connect: connection refused")) == base::ErrorCode::refused);

@@ -175,7 +175,7 @@ bool can_attack_root() {
 }  // namespace
 
 TEST_SUITE("platform: the root script") {
-  TEST_CASE("every operation is attacked") {
+  TEST_CASE("the attack tests cover every operation of root.sh") {
     std::set<std::string> attacked;
     for (const auto& operation : path_operations())
       attacked.insert(operation.name);

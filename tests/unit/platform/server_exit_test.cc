@@ -176,7 +176,7 @@ TEST_SUITE("platform: server exits") {
     CHECK(exit_in_journal(journal, 6, 5s) == ServerExit());
   }
 
-  TEST_CASE("a container's events count only if none can be missing") {
+  TEST_CASE("a container's events count as evidence only if their history is complete") {
     auto history = history_since(100s);
     history.events =
         event_line(299, "kill", R"("signal":"15")") + event_line(299, "die", R"("exitCode":"1")");
@@ -219,7 +219,8 @@ TEST_SUITE("platform: server exits") {
     CHECK(classify_exit(read_container_exit(history)).cause == ExitCause::shutdown);
   }
 
-  TEST_CASE("a container went down with its host, unless it was restarted before") {
+  TEST_CASE(
+      "an exit of a container counts as a host reboot, unless the container was restarted before") {
     auto history = history_since(100s);
     history.log = timed_line(100s, start_line(1)) + timed_line(300s, start_line(1));
     history.booted = base::WallTime(250s);

@@ -40,7 +40,7 @@ TEST_SUITE("platform: the program of a unit") {
                                  "redirectable /opt/nats-server\n"}) {
       CAPTURE(obstacle);
       CHECK(support::problem_ids(audit_for("2.10.27", obstacle)) ==
-            support::Ids{"program-not-replaceable"});
+            support::Ids{"binary-not-replaceable"});
       CHECK(audit_for("2.9.10", obstacle).empty());
     }
     CHECK(audit_for("2.10.27", "root no\npackage \n").empty());  // the user's own binary
@@ -49,16 +49,16 @@ TEST_SUITE("platform: the program of a unit") {
   TEST_CASE("a binary that was already replaced blocks a restart, but not an upgrade") {
     const std::string replaced = "installed nats-server: v2.10.27\n";
     CHECK(support::problem_ids(audit_for("2.9.10", replaced)) ==
-          support::Ids{"restart-changes-release"});
+          support::Ids{"restart-changes-version"});
     CHECK(support::problem_ids(audit_for("2.10.27", replaced)).empty());
-    CHECK(reports(audit_for("2.10.27", replaced), "program-changes-early"));
+    CHECK(reports(audit_for("2.10.27", replaced), "binary-changes-early"));
   }
 
   TEST_CASE("a shared binary and a versioned path are notes") {
     const auto found =
         audit_for("2.10.27", "shared b.service\nprogram /opt/nats-2.9.10/nats-server\n");
     CHECK(support::problem_ids(found).empty());
-    CHECK(reports(found, "program-changes-early", "b.service"));
+    CHECK(reports(found, "binary-changes-early", "b.service"));
     CHECK(reports(found, "versioned-path"));
   }
 

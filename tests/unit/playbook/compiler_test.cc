@@ -34,7 +34,7 @@ struct Cluster {
     view.nodes["C"] = {};
   }
 
-  playbook::Preview make_preview(const std::string& name = "temp-node") const {
+  playbook::Preview make_preview(const std::string& name = "upgrade") const {
     base::Problems problems;
     const auto playbook = playbook::load_playbook(name, gates::condition_words(), problems);
     REQUIRE_MESSAGE(playbook, base::to_text(problems));
@@ -55,10 +55,6 @@ std::vector<std::string> ids(const playbook::Steps& steps) {
 
 using Names = std::vector<std::string>;
 
-double max_clients_after(const playbook::Forecast& forecast) {
-  return std::ranges::max_element(forecast.after, {}, &playbook::Load::value_type::second)->second;
-}
-
 }  // namespace
 
 TEST_SUITE("playbook: compiler") {
@@ -75,10 +71,8 @@ TEST_SUITE("playbook: compiler") {
     const auto last = [&] { return ids(cluster.make_preview().steps).back(); };
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
     CHECK(last() == "cluster/rebalance-clients");  // which then only says why it cannot
-    CHECK(max_clients_after(cluster.make_preview().chosen) > 33);
     cluster.plan.system_auth.emplace();
     CHECK(last() == "cluster/rebalance-clients");
-    CHECK(max_clients_after(cluster.make_preview().chosen) == doctest::Approx(33));
     cluster.plan.policy.rebalance = false;
     CHECK(last() == "cluster/verify");
     cluster.plan.policy.rebalance = true;
@@ -123,8 +117,8 @@ TEST_SUITE("playbook: compiler") {
     CHECK_FALSE(gives_access());
   }
 
-  TEST_CASE("the canary, downgrade, restart and rolling playbooks use only an access-only node") {
-    for (const auto* name : {"canary", "downgrade", "restart", "rolling"}) {
+  TEST_CASE("the downgrade and restart playbooks use only an access-only node") {
+    for (const auto* name : {"downgrade", "restart"}) {
       CAPTURE(name);
       Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
       const auto temp_steps = [&] {
@@ -190,22 +184,22 @@ TEST_SUITE("playbook: compiler") {
   TEST_CASE("a soak comes after the canaries, not after the last node") {
     Cluster cluster({{"A", 1}, {"B", 2}});
     cluster.plan.policy.canary = {.nodes = 1, .soak = 90s};
-    const auto first = ids(cluster.make_preview("rolling").steps);
-    const auto soak = std::ranges::find(first, "cluster/soak");
+    const auto first = ids(cluster.make_preview().steps);
+    const auto soak = std::ranges::find(first, "cluster/wait");
     REQUIRE(soak != first.end());
     CHECK(*(soak - 1) == "A/analyze-canary-2");
     CHECK(*(soak + 1) == "B/wait");
     cluster.plan.policy.canary.nodes = 2;
-    const auto none = ids(cluster.make_preview("rolling").steps);
-    CHECK(std::find(none.begin(), none.end(), "cluster/soak") == none.end());
+    const auto none = ids(cluster.make_preview().steps);
+    CHECK(std::find(none.begin(), none.end(), "cluster/wait") == none.end());
   }
 }
 
 TEST_SUITE("playbook: built-in playbooks") {
-  TEST_CASE("canary: one node, then the plan's soak, then the others") {
+  TEST_CASE("the canary nodes must stay healthy for the soak time before the others follow") {
     Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
-    const auto soak_position = [&] {
-      const auto steps = cluster.make_preview("canary").steps.list;
+    const auto soak_position = [&](const std::string& name = "upgrade") {
+      const auto steps = cluster.make_preview(name).steps.list;
       const auto soak = std::find_if(steps.begin(), steps.end(), [](const playbook::Step& step) {
         return step.gate && step.gate->name == "canary-healthy";
       });
@@ -213,7 +207,11 @@ TEST_SUITE("playbook: built-in playbooks") {
       CHECK(soak->gate->timeout > soak->gate->stable_for);
       return std::pair((soak - 1)->node, soak->gate->stable_for);
     };
+    CHECK(soak_position("downgrade") == std::pair<std::string, base::nanoseconds>("A", 1min));
+    cluster.plan.policy.canary = {.nodes = 1, .soak = {}};
     CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("A", 2min));
+    cluster.plan.policy.canary = {.nodes = 0, .soak = 5min};
+    CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("A", 5min));
     for (const auto soak : {20min, 1min, 0min}) {
       cluster.plan.policy.canary = {.nodes = 2, .soak = soak};
       CHECK(soak_position() == std::pair<std::string, base::nanoseconds>("B", soak));
@@ -224,7 +222,7 @@ TEST_SUITE("playbook: built-in playbooks") {
     Cluster cluster({{"A", 1}, {"B", 2}});
     for (auto& [name, node] : cluster.view.nodes)
       node.version = "2.10.29";
-    CHECK(cluster.make_preview("rolling").steps.skipped.size() == 2);
+    CHECK(cluster.make_preview().steps.skipped.size() == 2);
     const auto steps = cluster.make_preview("restart").steps;
     CHECK(steps.skipped.empty());
     CHECK(playbook::release_change_of(steps) == playbook::ReleaseChange::none);
@@ -240,7 +238,7 @@ TEST_SUITE("playbook: built-in playbooks") {
     const auto has = [&](const std::string& id) {
       return std::ranges::count(ids(cluster.make_preview("reload").steps), id) == 1;
     };
-    CHECK(cluster.make_preview("reload").chosen.moved == 0);
+    CHECK(cluster.make_preview("reload").forecast.drains.empty());
     CHECK(playbook::reloaded_nodes(cluster.make_preview("reload").steps) == Names{"A", "B", "D"});
     CHECK_FALSE(has("C/add-temp-node"));
 
@@ -269,7 +267,7 @@ TEST_SUITE("playbook: maintenance") {
       node.executor = {.type = "ssh", .host = node.name == "B" ? "h2" : "ann@h1"};
     cluster.view.nodes["B"].version = cluster.plan.release.version;  // its host is maintained, too
     base::Problems problems;
-    auto book = *playbook::load_playbook("rolling", gates::condition_words(), problems);
+    auto book = *playbook::load_playbook("upgrade", gates::condition_words(), problems);
     const playbook::MaintenanceOptions options{
         "apt-get upgrade", {}, playbook::MaintenanceOptions::Reboot::always};
     REQUIRE(playbook::add_maintenance(book, options));
@@ -317,11 +315,10 @@ TEST_SUITE("playbook: order of nodes") {
 }
 
 TEST_SUITE("playbook: temporary node") {
-  TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
+  TEST_CASE("auto uses a temporary node if a restart would leave only one server running") {
     const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
     CHECK(preview.steps.temp_node.starts_with(
         "C is used: otherwise a restart would leave only one server"));
-    CHECK(max_clients_after(*preview.with_temp) < max_clients_after(*preview.without_temp));
   }
 
   TEST_CASE("auto uses no temporary node if no server would advertise it") {

@@ -181,12 +181,10 @@ TEST_SUITE("playbook: playbook reader") {
 
   TEST_CASE("an unknown playbook name is reported with the built-in ones") {
     base::Problems problems;
-    CHECK_FALSE(playbook::load_playbook("temp-nod", gates::condition_words(), problems));
+    CHECK_FALSE(playbook::load_playbook("upgrad", gates::condition_words(), problems));
     CHECK(base::to_text(problems) ==
-          "unknown playbook 'temp-nod'; did you mean 'temp-node'? built-in playbooks: canary, "
-          "downgrade, eviction, reload, repair, replace, restart, rolling, temp-node; "
-          "or specify "
-          "a file "
-          "such as ./my-playbook.yaml\n");
+          "unknown playbook 'upgrad'; did you mean 'upgrade'? built-in playbooks: downgrade, "
+          "eviction, reload, repair, replace, restart, upgrade; or specify a file such as "
+          "./my-playbook.yaml\n");
   }
 }

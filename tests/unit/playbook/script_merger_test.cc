@@ -24,7 +24,7 @@ std::string output_of_bash(const std::string& script) {
 }  // namespace
 
 TEST_SUITE("playbook: script merger") {
-  TEST_CASE("what differs between servers becomes a variable, and nothing else does") {
+  TEST_CASE("a value becomes a script variable only if it differs between servers") {
     auto merger = three_servers();
     CHECK(merger.merge(
               {{0, "ssh h1 'grep -A 1 A /etc/A.conf'"}, {1, "ssh h2 'grep -A 1 B /etc/B.conf'"}}) ==

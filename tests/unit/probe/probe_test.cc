@@ -106,7 +106,8 @@ TEST_SUITE("probe: ledger") {
     CHECK(ledger.result(at(1s), true).handover.received == 1);
   }
 
-  TEST_CASE("the longest gap is between two arrivals, and a result survives JSON") {
+  TEST_CASE(
+      "the longest gap is measured between two arrivals, and a result round-trips through JSON") {
     MessageLedger ledger;
     const int sub = ledger.add_subscriber(MessageLedger::Kind::plain);
     for (int i = 0; i < 3; ++i)
@@ -369,7 +370,7 @@ TEST_SUITE("probe: simple client") {
       };
       hearing.on_status = [&](const std::string&) { ready = true; };
       hearing.max_messages = 1;
-      CHECK(net::subscribe(client, "greet.>", "", hearing, stop));
+      CHECK(net::subscribe(client, "greet.>", hearing, stop));
     });
     support::eventually("it listens", [&] { return ready.load(); });
     std::optional<std::string> once = "hello";

@@ -7,7 +7,9 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("a rehearsal takes the official release, and a foreign binary only if that is accepted") {
+TEST_CASE(
+    "a rehearsal uses the official release, and an untrusted binary only if that risk is "
+    "accepted") {
   support::ReleaseServer mirror;
   const support::TempDir copies;
   plan::Plan plan;
@@ -23,10 +25,10 @@ TEST_CASE("a rehearsal takes the official release, and a foreign binary only if 
   const auto find = [&] {
     return rehearsal::find_releases(plan, {}, cluster, {{}, executors, {}, copies.path()});
   };
-  CHECK(support::problem_ids(find()->risks) == support::Ids{"foreign-binary"});
+  CHECK(support::problem_ids(find()->risks) == support::Ids{"untrusted-binary"});
   SUBCASE("the official release needs no acceptance") {}
   SUBCASE("it is preferred after an acceptance, too") {
-    plan.policy.accept.add("foreign-binary");
+    plan.policy.accept.add("untrusted-binary");
   }
   mirror.publish_script("2.14.7", release::this_platform().text());
   const auto found = find();

@@ -68,7 +68,7 @@ TEST_CASE("only addresses and paths of a usual config are replaced") {
   CHECK(left_out.empty());
 }
 
-TEST_CASE("a hostile config reaches nothing outside the sandbox, and its keys are named") {
+TEST_CASE("a hostile config cannot reach outside the sandbox, and the removed keys are reported") {
   std::vector<std::string> left_out;
   const auto configs = rehearsal::make_sandbox_configs(
       {server(

@@ -56,7 +56,7 @@ TEST_SUITE("rules: catalog") {
     const auto bucket = stream("APP/KV_A", R"({"storage":"file","max_msgs_per_subject":1})");
     const auto expiring =
         stream("APP/KV_B", R"({"storage":"file","max_msgs_per_subject":1,"allow_msg_ttl":true})");
-    CHECK(problems(with(cluster("2.14.5", "2.12.15"), bucket)) == Ids{"removed-messages"});
+    CHECK(problems(with(cluster("2.14.5", "2.12.15"), bucket)) == Ids{"old-values-reappear"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), expiring)) == Ids{"no-rollback"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), bucket)).empty());
     CHECK(verdict(with(cluster("2.12.15", "2.14.5"), bucket), "keys-after-rollback") != "");

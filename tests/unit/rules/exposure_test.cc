@@ -113,37 +113,37 @@ const std::vector<Exposure> kExposures = {
      {"2.11.17", "2.12.2"},
      {.config = kHub + "authorization { token: a }"},
      {.config = kHub + "authorization { users: [{ user: a }] }"}},
-    {"leaf-logins",
+    {"leaf-auth-required",
      {"2.11.17", "2.12.15"},
      {"2.12.3", "2.12.15"},
      {.config = kHub + "authorization { users: [{ user: a }] }"},
      {.config = kHub + "accounts { A { users: [{ user: a }] } }"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.10.27", "2.10.27"},
      {"2.10.27", "2.10.29"},
      {kOnDisk + R"("first_seq":9,"has_initial_message":true)"},
      {kOnDisk + R"("first_seq":9)"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.9.25", "2.10.29"},
      {"2.10.29", "2.11.6"},
      {kOnDisk + R"("is_unused":true)", "", "jetstream { key: a }"},
      {kOnDisk + R"("is_unused":true)", "", "jetstream { store_dir: a }"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.10.29", "2.10.29"},
      {"2.10.29", "2.11.7"},
      {kOnDisk + R"("compression":"s2")", "", "jetstream { key: b, prev_key: a }"},
      {kOnDisk + R"("compression":"none")", "", "jetstream { key: b, prev_key: a }"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.12.8", "2.12.15"},
      {"2.12.10", "2.12.15"},
      {kOnDisk + R"("max_msgs_per_subject":1)"},
      {kOnDisk + R"("max_msgs_per_subject":-1)"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.12.10", "2.12.10"},
      {"2.12.11", "2.12.11"},
      {kOnDisk + R"("max_msgs_per_subject":5)"},
      {R"("storage":"memory","max_msgs_per_subject":5)"}},
-    {"lost-at-restart",
+    {"restart-damages-stream",
      {"2.14.4", "2.14.4"},
      {"2.14.4", "2.14.5"},
      {kOnDisk + R"("num_replicas":1)"},
@@ -153,7 +153,7 @@ const std::vector<Exposure> kExposures = {
      {"2.10.26", "2.10.27"},
      {R"("storage":"memory","max_msgs":5)"},
      {R"("storage":"memory","max_msgs":-1)"}},
-    {"thousand-consumers",
+    {"consumer-limit",
      {"2.14.7", "2.15.1"},
      {"2.14.5", "2.14.7"},
      {R"("consumer_count":1001,"max_consumers":-1)"},
@@ -177,7 +177,7 @@ TEST_SUITE("rules: exposure") {
     }
   }
 
-  TEST_CASE("the rules for leaf nodes are silent while none is connected") {
+  TEST_CASE("the rules for leaf nodes do not apply while none is connected") {
     const auto facts = cluster("2.14.7", "2.15.1");
     CHECK(problems(with_config(facts, "leafnodes { port: 7422, no_advertise: true }")).empty());
   }
@@ -190,7 +190,8 @@ TEST_SUITE("rules: exposure") {
     CHECK(problems(reload).empty());
   }
 
-  TEST_CASE("while a server is silent, a rare setting counts only if another server reports it") {
+  TEST_CASE(
+      "while a server is not responding, a rare setting counts only if another server reports it") {
     auto facts = cluster_with({"2.12.3", "2.12.15"}, {kInterest, R"("filter_subjects":["a","b"])"});
     const auto assets = *std::exchange(facts.assets, std::nullopt);
     CHECK(verdict(facts, "edited-filter") == "");
@@ -198,9 +199,9 @@ TEST_SUITE("rules: exposure") {
     CHECK(names(facts, "edited-filter", "APP/S/C"));
   }
 
-  TEST_CASE("finishing the upgrade resolves cluster-traffic, but not skip-releases") {
+  TEST_CASE("finishing the upgrade resolves cluster-traffic, but not series-skipped") {
     const auto& catalog = rules::built_in_rules();
     CHECK(catalog.find("cluster-traffic")->ends_with_upgrade);
-    CHECK_FALSE(catalog.find("skip-releases")->ends_with_upgrade);
+    CHECK_FALSE(catalog.find("series-skipped")->ends_with_upgrade);
   }
 }

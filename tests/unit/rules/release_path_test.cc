@@ -49,10 +49,10 @@ TEST_CASE("core NATS, a single server, a downgrade and a restart need no interme
 }
 
 TEST_CASE("skipping a series is a risk only with JetStream in a cluster") {
-  CHECK(names(cluster("2.10.29", "2.12.15"), "skip-releases", "skips 2.11."));
-  CHECK(names(cluster("2.15.1", "2.11.9"), "skip-releases", "2.15.1 → 2.14.7 → 2.12.15 → 2.11.9"));
-  CHECK(verdict(cluster("2.12.15", "2.14.5"), "skip-releases") == "");  // there is no 2.13
-  CHECK(verdict(core("2.10.29", "2.12.15"), "skip-releases") == "");
+  CHECK(names(cluster("2.10.29", "2.12.15"), "series-skipped", "skips 2.11."));
+  CHECK(names(cluster("2.15.1", "2.11.9"), "series-skipped", "2.15.1 → 2.14.7 → 2.12.15 → 2.11.9"));
+  CHECK(verdict(cluster("2.12.15", "2.14.5"), "series-skipped") == "");  // there is no 2.13
+  CHECK(verdict(core("2.10.29", "2.12.15"), "series-skipped") == "");
 }
 
 TEST_CASE("servers with different releases first reach the newer one") {
@@ -96,7 +96,7 @@ TEST_CASE("no hop of the recommended path has a risk, and the direct upgrade nam
   const auto plain = cluster("2.9.10", "2.15.1");
   for (const auto& facts : {plain, with(plain, kMirror)}) {
     const auto direct = rules::evaluate_upgrade(rules::built_in_rules(), facts);
-    CHECK(findings::with_id(direct, "skip-releases").at(0).remedy ==
+    CHECK(findings::with_id(direct, "series-skipped").at(0).remedy ==
           "Follow the path 2.9.10 → 2.9.25 → 2.10.29 → 2.11.17 → 2.12.15 → 2.14.7 → 2.15.1.");
     const auto path = base::split("2.9.10 " + recommended_for(facts) + " 2.15.1", ' ');
     for (std::size_t i = 1; i < path.size(); ++i)

@@ -27,7 +27,7 @@ TEST_CASE("the built-in rules are valid and complete") {
   }
 }
 
-TEST_CASE("every mistake in a file of rules is found") {
+TEST_CASE("all errors in a rules file are reported at once") {
   base::Problems mistakes;
   rules::read_rules(
       "r.yaml",
@@ -64,7 +64,7 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
   CHECK_FALSE(rules::Range::parse(">=new"));
 }
 
-TEST_CASE("while a server is silent, only the streams that the others report count") {
+TEST_CASE("while a server is not responding, only the streams that the others report count") {
   auto facts = with(cluster("2.10.27", "2.15.1"), kMirror);
   const auto assets = *std::exchange(facts.assets, std::nullopt);
   CHECK(problems(facts) == problems(cluster("2.10.27", "2.15.1")));
@@ -76,7 +76,7 @@ TEST_CASE("a cluster that already runs both releases is not blocked") {
   auto half = with(cluster("2.10.27", "2.15.1"), kMirror);
   half.servers[0].version = "2.15.1";
   CHECK(problems(half).empty());
-  CHECK(names(half, "mixed-releases", "APP/COPY"));
+  CHECK(names(half, "mixed-versions", "APP/COPY"));
 }
 
 TEST_CASE("an unsafe rollback is a risk, or an error if the plan asks for a rollback") {
@@ -108,8 +108,8 @@ TEST_CASE("all running releases and all rules of an ID yield one finding") {
   facts.servers[2].version = "2.10.27";
   CHECK(names(facts, "desired-state", "2.9.10"));
   CHECK(names(facts, "desired-state", "2.10.27"));
-  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "Nats-Expected-Last-Sequence"));
-  CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "mirror"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "series-skipped", "Nats-Expected-Last-Sequence"));
+  CHECK(names(cluster("2.10.27", "2.15.1"), "series-skipped", "mirror"));
 }
 
 TEST_CASE("no rule blocks the same release or a patch upgrade") {
@@ -124,9 +124,9 @@ TEST_CASE("an ordinary cluster with publishers has only the risks that follow fr
       "APP/ORDERS", R"({"publishers":true,"retention":"limits","discard":"new","max_bytes":1000})");
   CHECK(problems(with(cluster("2.9.10", "2.10.27"), busy)) ==
         Ids{"duplicate-messages", "no-rollback"});
-  CHECK(problems(with(cluster("2.10.27", "2.15.1"), busy)) == Ids{"skip-releases"});
+  CHECK(problems(with(cluster("2.10.27", "2.15.1"), busy)) == Ids{"series-skipped"});
   CHECK(verdict(with(cluster("2.9.10", "2.10.27"), busy), "duplicate-messages") == "risk");
-  CHECK(verdict(cluster("2.10.27", "2.15.1"), "skip-releases") == "risk");
+  CHECK(verdict(cluster("2.10.27", "2.15.1"), "series-skipped") == "risk");
 }
 
 TEST_SUITE_END();

@@ -9,10 +9,10 @@ TEST_SUITE_BEGIN("rules");
 
 TEST_CASE("2.12 to 2.15 with JetStream is blocked by existing or possible replicated mirrors") {
   const auto plain = cluster("2.12.4", "2.15.1");
-  CHECK(problems(plain) == Ids{"skip-releases"});
-  CHECK(problems(with(plain, kStream)) == Ids{"skip-releases"});
+  CHECK(problems(plain) == Ids{"series-skipped"});
+  CHECK(problems(with(plain, kStream)) == Ids{"series-skipped"});
   const auto mirrored = with(plain, kMirror);
-  CHECK(problems(mirrored) == Ids{"raft-delete-range", "skip-releases"});
+  CHECK(problems(mirrored) == Ids{"raft-delete-range", "series-skipped"});
   CHECK(names(mirrored, "raft-delete-range", "APP/COPY"));
   CHECK(names(mirrored, "raft-delete-range", "2.14"));
 }
@@ -25,7 +25,7 @@ TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with th
   auto single = cluster("2.10.27", "2.15.1");
   for (auto& server : single.servers)
     server.jetstream = server.name == "A";
-  CHECK(verdict(single, "skip-releases") == "");
+  CHECK(verdict(single, "series-skipped") == "");
   auto off = with_config(with(cluster("2.12.4", "2.15.1"), kMirror), kFlagOff);
   CHECK(verdict(off, "raft-delete-range") == "");
   off.servers[1].config = config("server_name: B\n");
@@ -34,15 +34,15 @@ TEST_CASE("2.15 is allowed via 2.14, without JetStream, on one server or with th
 
 TEST_CASE("turning delete ranges off leaves only risks") {
   const auto off = with_config(with(cluster("2.10.27", "2.15.1"), kMirror), kFlagOff);
-  CHECK(problems(off) == Ids{"config-blocks-rollback", "skip-releases"});
+  CHECK(problems(off) == Ids{"config-blocks-rollback", "series-skipped"});
 }
 
 TEST_CASE("running three versions at once is a risk") {
   auto facts = core("2.10.25", "2.10.27");
   facts.servers[2].version = "2.10.27";
-  CHECK(verdict(facts, "three-releases") == "");
+  CHECK(verdict(facts, "three-versions") == "");
   facts.servers[2].version = "2.10.26";
-  CHECK(verdict(facts, "three-releases") == "risk");
+  CHECK(verdict(facts, "three-versions") == "risk");
 }
 
 TEST_CASE("enabling js_raft_delete_range blocks an upgrade from 2.12 to 2.14") {
@@ -63,19 +63,19 @@ TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
 TEST_CASE("stream settings that the target version does not support are reported") {
   const AssetFacts with_ttl{.name = "APP/TTL", .level = 1};
   const AssetFacts scheduled{.name = "APP/LATER", .level = 2};
-  CHECK(verdict(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish") == "error");
-  CHECK(verdict(with(cluster("2.12.4", "2.11.8"), scheduled), "settings-vanish") == "error");
-  CHECK(verdict(with(cluster("2.12.4", "2.11.8"), with_ttl), "settings-vanish") == "");
+  CHECK(verdict(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-dropped") == "error");
+  CHECK(verdict(with(cluster("2.12.4", "2.11.8"), scheduled), "settings-dropped") == "error");
+  CHECK(verdict(with(cluster("2.12.4", "2.11.8"), with_ttl), "settings-dropped") == "");
   CHECK(verdict(with(cluster("2.12.4", "2.11.9"), scheduled), "assets-offline") == "risk");
-  CHECK(verdict(with(cluster("2.15.1", "2.10.27"), kStream), "settings-vanish") == "");
+  CHECK(verdict(with(cluster("2.15.1", "2.10.27"), kStream), "settings-dropped") == "");
   CHECK(names(with(cluster("2.10.27", "2.14.8"), with_ttl), "no-rollback", "APP/TTL"));
-  CHECK(names(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish", "APP/TTL"));
+  CHECK(names(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-dropped", "APP/TTL"));
 }
 
 TEST_CASE("2.9 drops settings that 2.10 introduced") {
   const auto filtered = consumer(kStream, R"({"filter_subjects":["a","b"]})");
-  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-vanish") == "error");
-  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-vanish") == "");
+  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-dropped") == "error");
+  CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-dropped") == "");
   CHECK(verdict(with(cluster("2.9.25", "2.10.27"), filtered), "no-rollback") == "risk");
 }
 
@@ -89,14 +89,14 @@ TEST_CASE("a downgrade reports the store index, the minor version and unfinished
   CHECK(verdict(cluster("2.10.27", "2.15.1"), "store-index") == "");  // only a rollback would
 }
 
-TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
+TEST_CASE("upgrades to 2.12 and 2.15 report the new restrictions on clients") {
   CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "note");
   CHECK(verdict(cluster("2.14.7", "2.15.1"), "desired-state") == "");
   const auto many = stream("APP/KV", R"({"consumer_count":1005})");
   const auto few = stream("APP/KV", R"({"consumer_count":1000})");
-  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "risk");
-  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "thousand-consumers") == "");
-  CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
+  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "consumer-limit") == "risk");
+  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "consumer-limit") == "");
+  CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "consumer-limit") == "");
 }
 
 TEST_CASE("streams that can fill up are reported before 2.10 runs together with 2.14") {
@@ -107,8 +107,8 @@ TEST_CASE("streams that can fill up are reported before 2.10 runs together with 
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "stream-full") == "risk");
   CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "stream-full") == "risk");
   CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "stream-full") == "");
-  CHECK(verdict(cluster("2.10.27", "2.14.8"), "skip-releases") == "risk");
-  CHECK(verdict(cluster("2.12.4", "2.14.8"), "skip-releases") == "");
+  CHECK(verdict(cluster("2.10.27", "2.14.8"), "series-skipped") == "risk");
+  CHECK(verdict(cluster("2.12.4", "2.14.8"), "series-skipped") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), full), "stream-full") == "risk");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "stream-full") == "");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), capped), "discard-new") == "note");
@@ -157,17 +157,17 @@ TEST_CASE("route pools of several sizes are refused up to 2.11.1") {
   CHECK(verdict(facts, "pool-sizes") == "");
 }
 
-TEST_CASE("names with blanks are refused from 2.11 on") {
+TEST_CASE("names with spaces are refused from 2.11 on") {
   auto facts = core("2.10.27", "2.11.9");
-  CHECK(verdict(facts, "names-with-blanks") == "");
+  CHECK(verdict(facts, "names-with-spaces") == "");
   for (auto& server : facts.servers)
     server.cluster = "my cluster";
-  CHECK(verdict(facts, "names-with-blanks") == "error");
+  CHECK(verdict(facts, "names-with-spaces") == "error");
   facts.target = "2.10.28";
-  CHECK(verdict(facts, "names-with-blanks") == "");
+  CHECK(verdict(facts, "names-with-spaces") == "");
 }
 
-TEST_CASE("/healthz of some releases has side effects") {
+TEST_CASE("releases whose /healthz has side effects get a note") {
   CHECK(verdict(cluster("2.10.18", "2.10.23"), "healthz-side-effects") == "note");
   CHECK(verdict(cluster("2.10.18", "2.10.24"), "healthz-side-effects") == "note");
   CHECK(verdict(cluster("2.9.10", "2.9.17"), "healthz-side-effects") == "note");

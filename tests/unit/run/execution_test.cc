@@ -6,7 +6,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("the first state of JetStream is recorded from fresh samples, however slow a host is") {
+TEST_CASE("the JetStream baseline is recorded from fresh samples, even if a host is slow") {
   jetstream_fixture::JetStreamFixture servers;
   runner_fixture::RunnerFixture fixture;
   fixture.add_third_member();

@@ -71,11 +71,11 @@ TEST_SUITE("run: failure policy") {
     }
   }
 
-  TEST_CASE("a step that cannot be undone is left alone, or ends the run") {
+  TEST_CASE("a failed step that cannot be undone is not reverted, and may end the run") {
     using enum run::Evidence;
     using run::Response;
     using run::StepState;
-    CHECK(run::response_to({.evidence = exited, .step = StepState::untouchable}) ==
+    CHECK(run::response_to({.evidence = exited, .step = StepState::not_revertible}) ==
           Response::pause);
     CHECK(run::response_to({.step = StepState::applied}) == Response::pause);
     CHECK(run::response_to({.evidence = exited, .step = StepState::applied}) == Response::revert);

@@ -60,13 +60,13 @@ TEST_SUITE("run: impact") {
     evidence.lag = lag;
     CHECK(says("replicas on A are out of sync", "You can resume the run"));
     evidence.lag.without_progress = 1min;
-    evidence.lag.is_unheard = true;
+    evidence.lag.is_out_of_contact = true;
     CHECK_FALSE(says("replicas on A are out of sync", "You can resume the run"));
   }
 
   TEST_CASE_FIXTURE(HalfUpgraded,
                     "the application impact is derived from the risk that stopped the run") {
-    evidence.risks = {"login-rejected:A"};
+    evidence.risks = {"auth-rejected:A"};
     evidence.is_rollback_blocked = false;
     CHECK(says("rejected by A", "A rollback should fix this"));
     evidence.is_rollback_blocked = true;
@@ -83,8 +83,8 @@ TEST_SUITE("run: impact") {
   TEST_CASE_FIXTURE(
       HalfUpgraded,
       "split replicas are tolerated only under an accepted rule, and only until the last node") {
-    state.findings = {{.id = "skip-releases"}, {.id = "cluster-traffic"}};
-    state.accepted.add("skip-releases");
+    state.findings = {{.id = "series-skipped"}, {.id = "cluster-traffic"}};
+    state.accepted.add("series-skipped");
     CHECK(note_split(state, lag).empty());
     state.accepted.add("cluster-traffic");
     findings::append(state.findings, note_split(state, lag));

@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(JournalFixture, "a missing line is rejected with the number of
   CHECK(refusal().find("journal.jsonl:2: damaged journal") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(JournalFixture, "a foreign line is rejected") {
+TEST_CASE_FIXTURE(JournalFixture, "a line that natsctl did not write is rejected") {
   write(1);
   replace(text() + "hello\n");
   CHECK(refusal().find("journal.jsonl:2:") != std::string::npos);

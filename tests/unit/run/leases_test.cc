@@ -72,7 +72,7 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
   CHECK(fixture.upgrade().reason == Reason::not_ready);
 }
 
-TEST_CASE("a forged lease cannot start a line of the output") {
+TEST_CASE("a forged lease cannot inject a line into the output") {
   RunnerFixture fixture;
   lease_b_to(fixture, "there\nUpgrade complete");
   const auto outcome = fixture.upgrade();
@@ -118,14 +118,14 @@ TEST_CASE("a run does not start unless its record can be written on every member
 TEST_CASE("the end of a run names the nodes from which the lease could not be removed") {
   RunnerFixture healthy;
   REQUIRE(healthy.upgrade().reason == Reason::succeeded);
-  CHECK(run::fold(healthy.events()).left.empty());
+  CHECK(run::fold(healthy.events()).follow_ups.empty());
 
   RunnerFixture fixture;
   fixture.executor("B").store.is_offline = [&] {
     return fixture.events().size() + 1 >= healthy.events().size();
   };
   CHECK(fixture.upgrade().reason == Reason::succeeded);
-  const auto left = run::fold(fixture.events()).left;
+  const auto left = run::fold(fixture.events()).follow_ups;
   REQUIRE(left.size() == 1);
   CHECK(left.front().starts_with("The lease could not be removed from B."));
 
@@ -167,7 +167,7 @@ TEST_CASE("a run that was taken over ends as superseded, and changes nothing") {
   }
 }
 
-TEST_CASE("a run that wakes up after its take-over changes nothing") {
+TEST_CASE("a suspended run changes nothing after another run has taken over") {
   for (const auto* place :
        {"A/wait", "A/move-clients", "A/restart-node/safe-to-stop", "B/restart-node"}) {
     CAPTURE(place);

@@ -22,8 +22,7 @@ class EventBuilder {
                   step("C/remove", "remove-temp-node", "C")};
     steps.recovery["A"] = {step("A/recover/start", "restart-node", "A")};
     steps.recovery["B"] = {step("B/recover/start", "restart-node", "B")};
-    add_event(
-        {.data = run::RunStarted{.cluster = "demo", .playbook = "temp-node", .steps = steps}});
+    add_event({.data = run::RunStarted{.cluster = "demo", .playbook = "upgrade", .steps = steps}});
   }
 
   static playbook::Step step(std::string id, std::string action, std::string node) {
@@ -102,14 +101,14 @@ TEST_CASE("a resumed run restores the replica counts again if some were left") {
   }
 }
 
-TEST_CASE("all steps of a new run remain") {
+TEST_CASE("a new run has all of its steps remaining") {
   EventBuilder builder;
   CHECK(builder.state().cluster == "demo");
   CHECK(builder.state().remaining_steps().size() == 9);
   CHECK_FALSE(run::changed_the_cluster(builder.state()));
 }
 
-TEST_CASE("finished steps do not remain") {
+TEST_CASE("a finished step is no longer among the remaining steps") {
   EventBuilder builder;
   builder.done("cluster/preflight").done("C/add");
   REQUIRE(builder.state().remaining_steps().size() == 7);
@@ -128,7 +127,7 @@ TEST_CASE("a node is in progress from its first change until its last step is do
   CHECK(builder.state().node_in_progress().empty());
 }
 
-TEST_CASE("the temporary node counts as present from its intent until it is removed") {
+TEST_CASE("the temporary node counts as present from the start of its step until it is removed") {
   EventBuilder builder;
   builder.started("C/add");
   CHECK(builder.state().has_temp_node());
@@ -213,7 +212,8 @@ TEST_CASE("state recorded at a server stop extends the baseline, and a loss surv
       {.data = run::BaselineRecorded{{{"A", before("A1", 1)}, {"B", before("B1", 2)}}}});
   builder.add_event(
       {.data = run::BaselineRecorded{{{"A", {.at_stop = cluster::JetStreamBaseline()}}}}});
-  builder.add_event({.data = run::RunPaused{{.risks = {"data-lost:APP/ORDERS", "store-lost"}}}});
+  builder.add_event(
+      {.data = run::RunPaused{{.risks = {"data-lost:APP/ORDERS", "store-not-persistent"}}}});
   builder.add_event({.data = run::RunResumed{}});
   const auto& nodes = builder.state().before;
   CHECK(nodes.at("A").server_id == "A1");

@@ -102,7 +102,7 @@ class FakeExecutor final : public platform::Executor {
     return base::CommandResult{};
   }
 
-  base::Result<plan::fs::path> program(const std::string&) override { return plan::fs::path{}; }
+  base::Result<plan::fs::path> binary_path(const std::string&) override { return plan::fs::path{}; }
 
   base::Result<void> forget() override {
     forgotten = true;

@@ -34,7 +34,7 @@ void check_upgraded(RunnerFixture& fixture) {
   }
   CHECK_FALSE(fixture.servers["C"].running);
   // Also if an earlier process has restarted the nodes.
-  CHECK(std::get<run::RunFinished>(fixture.events().back().data).ending.left ==
+  CHECK(std::get<run::RunFinished>(fixture.events().back().data).ending.follow_ups ==
         fixture.executor("A").follow_ups);
 }
 
@@ -171,7 +171,7 @@ TEST_CASE("a server that exits once at its gate is started again") {
   CHECK(fixture.servers["B"].starts["2.0"] == 1);
 }
 
-TEST_CASE("an intent is in the journal before its effect, and an outcome after it") {
+TEST_CASE("a step is journaled before it takes effect, and its result afterwards") {
   RunnerFixture fixture;
   bool seen = false;
   fixture.when_waiting = [&](const std::string& step) {
@@ -342,7 +342,7 @@ TEST_CASE("a resumed recovery starts its server although the lease of another no
   check_a_is_back_and_b_untouched(fixture);
 }
 
-TEST_CASE("a recovery that fails half way starts what is installed") {
+TEST_CASE("a recovery that fails halfway starts the installed release") {
   RunnerFixture fixture;
   fixture.failing_steps = {"recover/A/revert-release"};
   fixture.when_waiting = [&](const std::string& step) {

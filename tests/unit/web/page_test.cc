@@ -133,7 +133,7 @@ TEST_CASE("a waiting gate shows its unmet conditions with expected and actual va
   CHECK(each((*waiting)["unmet"], "expected") == Texts{"none"});
 }
 
-TEST_CASE("the buttons are those that the run would accept") {
+TEST_CASE("the page offers only the buttons that the run would accept") {
   auto events = until_b_drains();
   CHECK(data_of(events, true)["buttons"].texts() == Texts{"pause", "abort"});
 
@@ -170,7 +170,7 @@ TEST_CASE("the message rate follows the clock of the server, also across its res
   CHECK(charts["plain_gap"].is_null());
 }
 
-TEST_CASE("a pause takes no room in the charts") {
+TEST_CASE("the charts omit the time during which a run was paused") {
   Events events = web_test::long_run(1);
   const auto end = data_of(events)["charts"]["end"].integer();
   events.back().data = run::RunPaused{{run::Reason::paused}};

@@ -78,7 +78,7 @@ class DistantCluster {
                   "--system-user",
                   "admin",
                   "--accept",
-                  "skip-releases",
+                  "series-skipped",
                   "--binary",
                   support::Release::real("newest").binary});
     hosts_.forget_connections();

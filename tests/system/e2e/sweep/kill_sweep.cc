@@ -74,22 +74,22 @@ TestbedOptions real_servers() {
 
 }  // namespace
 
-TEST_CASE("brokers with the journal") {
+TEST_CASE("brokers are upgraded although natsctl is killed at any event") {
   sweep(e2e::quick(), Journal::kept);
   at_any_time(e2e::quick(), Journal::kept);
 }
 
-TEST_CASE("real servers with the journal") {
+TEST_CASE("real servers are upgraded although natsctl is killed at any event") {
   sweep(real_servers(), Journal::kept);
   at_any_time(real_servers(), Journal::kept);
 }
 
-TEST_CASE("brokers without the journal") {
+TEST_CASE("brokers are upgraded although natsctl is killed and loses its journal") {
   sweep(e2e::quick(), Journal::lost);
   at_any_time(e2e::quick(), Journal::lost);
 }
 
-TEST_CASE("real servers without the journal") {
+TEST_CASE("real servers are upgraded although natsctl is killed and loses its journal") {
   sweep(real_servers(), Journal::lost);
   at_any_time(real_servers(), Journal::lost);
 }

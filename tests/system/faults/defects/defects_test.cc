@@ -57,7 +57,7 @@ std::unique_ptr<e2e::Testbed> start_cluster(bool with_jetstream) {
   auto testbed = std::make_unique<e2e::Testbed>(setup);
   testbed->up();
   if (!with_jetstream) return testbed;
-  testbed->accept({"skip-releases"});
+  testbed->accept({"series-skipped"});
   e2e::JetStreamClient client(base::split(testbed->urls(), ','));
   for (const auto& name : setup.members)
     client.make_stream("STREAM_" + name, 4);

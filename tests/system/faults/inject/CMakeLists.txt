@@ -1,1 +1,1 @@
-module(faults DEPENDS upgrade rehearsal verify small_disk project_paths)
+module(faults DEPENDS commands rehearsal verify small_disk project_paths)

@@ -4,11 +4,11 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "cluster/raft_groups.h"
+#include "commands/session.h"
 #include "nats/version.h"
 #include "rehearsal/running_sandbox.h"
 #include "tests/system/faults/inject/fault_kinds.h"
 #include "tests/system/faults/inject/fault_run.h"
-#include "upgrade/session.h"
 
 #include <algorithm>
 #include <atomic>
@@ -30,7 +30,7 @@ constexpr int kAnyLoss = 1'000'000'000;  // the largest limit that a plan may ha
 constexpr double kRunsPerProcessor = 4;
 constexpr double kJetStreamRunsPerProcessor = 1.5;
 
-const upgrade::Settings kNoOptions;
+const commands::Settings kNoOptions;
 
 // Changes a plan so that faults show soon, and natsctl does not stop because of their gaps and
 // losses. The verification is as strict as without faults.
@@ -86,7 +86,7 @@ std::vector<rehearsal::Period> periods_of_unreliable_acks(
 void verify_data(rehearsal::RunningSandbox& running,
                  FaultRunResult& result,
                  const std::stop_token& stop) {
-  upgrade::Session session(kNoOptions, running.sandbox.plan);
+  commands::Session session(kNoOptions, running.sandbox.plan);
   const auto data = running.load->finish(
       *session.poller, stop, periods_of_unreliable_acks(running.sandbox, result.disturbances));
   for (const auto& lost : data ? data->violations : std::vector{data.error().what})
@@ -109,8 +109,8 @@ struct Original {
 
 // Copies the binaries of the running servers to `directory`.
 base::Result<Original> read_original(const fs::path& plan_file, const fs::path& directory) {
-  const auto session = upgrade::open_session(kNoOptions, {.locations = {plan_file}}).session;
-  const auto playbook = session ? upgrade::load_playbook(session->plan) : std::nullopt;
+  const auto session = commands::open_session(kNoOptions, {.locations = {plan_file}}).session;
+  const auto playbook = session ? commands::load_playbook(session->plan) : std::nullopt;
   if (!playbook) return base::Error(base::ErrorCode::invalid, "the plan cannot be used");
   Original original{.plan = session->plan, .playbook = *playbook};
   const auto now = session->poller->fetch();
@@ -166,7 +166,7 @@ class SeedRun {
 
   // Draws the faults for the steps of this sandbox, and records what they need to know about it.
   void inspect(Sandbox& sandbox) {
-    upgrade::Session session(kNoOptions, sandbox.plan);
+    commands::Session session(kNoOptions, sandbox.plan);
     const auto preview = playbook::make_preview(session.plan, original_.playbook, session.view());
     faults_ = draw_faults(seed_, session.plan, preview.steps);
     const auto now = session.poller->cached();

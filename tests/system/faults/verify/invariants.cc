@@ -505,7 +505,7 @@ findings::Findings at_most_two_releases(const Timeline& timeline) {
 bool is_lease_reported(const Timeline& timeline, const std::string& node) {
   return std::ranges::any_of(timeline.evidence().runs, [&](const std::vector<run::Event>& events) {
     const auto* end = events.empty() ? nullptr : events.back().as<run::RunFinished>();
-    return end && std::ranges::any_of(end->ending.left, [&](const std::string& sentence) {
+    return end && std::ranges::any_of(end->ending.follow_ups, [&](const std::string& sentence) {
              return sentence.starts_with("The lease") && sentence.find(node) != std::string::npos;
            });
   });

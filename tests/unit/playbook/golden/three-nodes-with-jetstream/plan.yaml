@@ -9,5 +9,4 @@ nodes:
   - { name: N2, client: 10.0.0.2:4222, route: 10.0.0.2:6222, config: conf/n2.conf }
   - { name: N3, client: 10.0.0.3:4222, route: 10.0.0.3:6222, config: conf/n3.conf }
 policy:
-  playbook: rolling
-  accept: ["stream-offline:APP/*", "stream-lost:CACHE"]
+  accept: ["stream-offline:APP/*", "memory-only-data:CACHE"]

@@ -1,0 +1,612 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/clients/client_drain.h"
+
+#include "actions/clients/reconnects.h"
+#include "actions/common/query_servers.h"
+#include "base/text.h"
+#include "clients/applications.h"
+#include "clients/auth_callout.h"
+#include "clients/client_balance.h"
+#include "clients/traffic_pause.h"
+#include "cluster/client_library.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/temp_node_access.h"
+#include "config/authentication_cost.h"
+#include "gates/unhealthy_assets.h"
+#include "net/nats_connection.h"
+#include "platform/platform.h"
+#include "playbook/drain_policy.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+// Lame duck mode disconnects clients on a fixed schedule, whether or not they manage to reconnect.
+// A drain uses feedback instead, and has four phases:
+//
+// 1. Select the clients to move. In a large cluster, these may be only the busiest ones.
+// 2. Move any auth callout service that is connected only to this server, because other clients
+//    need it to authenticate when they reconnect.
+// 3. Notify the clients, and wait while they leave on their own.
+// 4. Disconnect the rest in batches. As in TCP slow start, batches grow only while reconnects
+//    succeed, so a problem affects few clients.
+//
+// While the client port is open, a disconnected client may reconnect to the same server. If it
+// appears to know other servers, a drain before a restart stops with `needs_closed_port` and
+// resumes in lame duck mode, skipping phases 2 and 3. Otherwise, the client is left connected:
+// disconnecting it after the port closes would keep it offline until the server has restarted.
+namespace actions {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
+// Client libraries retry after 2 s.
+constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
+// Rate limit for clients whose authentication progress is not visible in monitoring. A bcrypt check
+// takes up to 0.25 s of CPU time.
+constexpr int kHiddenAuthsPerBatch = 4;
+constexpr base::nanoseconds kHiddenAuthTime = std::chrono::milliseconds(250);
+constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
+constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
+constexpr int kGrowthByRate = 8;  // from one batch to the next
+// The largest batch in which each disconnect waits for a pause in the client's traffic.
+constexpr std::size_t kMaxTimedBatch = 50;
+constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
+constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);  // as a timeout
+// The grace period ends when no client has reacted to its notification for this long.
+constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
+// Max number of consecutive batches without a client that reconnected elsewhere.
+constexpr int kMaxStalledBatches = 3;
+// nats.js tries the same server once before the next one.
+constexpr int kMaxCalloutMoves = 2;
+constexpr base::nanoseconds kCalloutTimeout = std::chrono::seconds(30);
+
+// A server handles requests in order, so only the last request of a series needs to be awaited.
+enum class Response { awaited, ignored };
+
+// `operation` is LDM or KICK. A client that has already disconnected is not an error; the server's
+// response says so.
+Result<void> request_for_client(cluster::SystemAccount& system,
+                                const std::string& id,
+                                const char* operation,
+                                std::uint64_t cid,
+                                Response handling) {
+  const auto payload = base::Json::object({{"cid", cid}});
+  if (handling == Response::ignored) {
+    TRY(system.connected_server());
+    static_cast<void>(system.request_server(id, operation, payload, kNoResponse));
+    return base::check_canceled();
+  }
+  auto response = system.request_server(id, operation, payload);
+  if (response || response.error().code == ErrorCode::protocol) return {};
+  if (response.error().code != ErrorCode::not_found) return std::move(response).error();
+  return Error(ErrorCode::not_found,
+               "the server does not respond to per-client requests; these require nats-server 2.10 "
+               "or later and the same system account as the server natsctl is connected to");
+}
+
+Result<std::string> find_server_id(const cluster::Snapshot& snapshot, const std::string& node) {
+  const auto* sample = snapshot.find(node);
+  if (!sample || !sample->varz)
+    return Error(ErrorCode::io, node + ": monitoring is not responding");
+  return sample->varz->server_id;
+}
+
+bool has_other_healthy_server(const cluster::Snapshot& snapshot, const std::string& node) {
+  return std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [&](const auto& at) {
+    return at.first != node && at.second.varz && at.second.healthz &&
+           gates::serves_clients(*at.second.healthz) && !cluster::is_access_only(at.second);
+  });
+}
+
+base::nanoseconds listing_interval(int total_clients) {
+  return std::max(kPollInterval, playbook::min_listing_interval(total_clients));
+}
+
+bool must_be_moved(const nats::ConnInfo& client) {
+  return cluster::has_attempted_auth(client) && !cluster::is_handover_client(client) &&
+         !cluster::is_leaf_node(client);
+}
+
+// Returns whether the client has to authenticate but monitoring cannot show its progress.
+bool has_unobservable_auth(const nats::ConnInfo& client) {
+  return !client.authorized_user.empty() && !clients::is_auth_observable(client);
+}
+
+// Waits until a request sent now would reach the server at the start of a pause in the client's
+// traffic. Server timestamps are only compared with each other, so clock skew does not matter.
+Result<void> wait_for_pause(const Context& context,
+                            const std::function<Result<base::Json>(const base::Json&)>& fetch_connz,
+                            const nats::ConnInfo& client) {
+  constexpr int kMaxAttempts = 3;
+  const auto interval = clients::message_interval(client);
+  for (int attempt = 1; interval; ++attempt) {
+    const auto requested = context.clock.now();
+    const auto response = fetch_connz(base::Json::object({{"cid", client.cid}}));
+    if (!response) break;
+    const auto connz = nats::Connz::from_json(*response);
+    if (!connz || connz->connections.empty()) break;
+
+    const auto idle = connz->now - connz->connections.front().last_activity;
+    const auto round_trip = context.clock.now() - requested;
+    if (round_trip > *interval) break;  // the server is too far away
+    // While the server is busy, its timing is irregular and a reconnect is slow.
+    const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
+    if (is_irregular && attempt < kMaxAttempts) continue;
+    if (idle >= 2 * *interval) break;  // the client is already idle
+    return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
+  }
+  return {};
+}
+
+// Runs the batches of one drain.
+class ClientDrain {
+ public:
+  ClientDrain(const Context& context,
+              const plan::Node& node,
+              IfNotMoved if_not_moved,
+              ServerMode mode)
+      : context_(context),
+        mode_(mode),
+        if_not_moved_(if_not_moved),
+        drain_(context.plan.policy.drain),
+        node_(node.name),
+        can_close_port_(mode == ServerMode::normal && node.monitor) {}
+
+  DrainResult run() {
+    auto done = select_clients();
+    if (done && selected_ && selected_->empty()) return result_;
+    if (done && mode_ == ServerMode::normal) done = prepare();
+    if (done) done = close_in_batches();
+    if (done && !spared_.empty())
+      done =
+          Error(ErrorCode::refused, "the auth callout service keeps reconnecting to this server");
+    if (!done) result_.incomplete_reason = done.error().what;
+    return result_;
+  }
+
+ private:
+  // In a large cluster, limits the drain to the busiest clients, since only they lose fewer
+  // messages with a timed disconnect. Lame duck mode disconnects the others at its own rate.
+  Result<void> select_clients() {
+    if (!mover_.moves_by_rate() || if_not_moved_ == IfNotMoved::retry) return {};
+    if (mode_ == ServerMode::normal &&
+        playbook::choose_drain_method(total_clients_,
+                                      config::has_costly_authentication(context_.plan)) !=
+            playbook::DrainMethod::lame_duck_mode)
+      return {};
+    auto clients = clients::quietest_first(TRY(clients_to_move(context_.poller, node_)));
+    if (std::ssize(clients) <= playbook::kMaxIndividualMoves) return {};
+
+    clients.erase(clients.begin(), clients.end() - playbook::kMaxIndividualMoves);
+    selected_.emplace();
+    for (const auto& client : clients) {
+      if (clients::is_busy(client) && !cluster::is_natsctl_client(client))
+        selected_->insert(client.cid);
+    }
+    return {};
+  }
+
+  bool is_selected(const nats::ConnInfo& client) const {
+    return !spared_.contains(client.cid) && (!selected_ || selected_->contains(client.cid));
+  }
+
+  // Returns whether only a few newly connected clients remain. In a large cluster, new clients keep
+  // arriving for as long as the port is open.
+  bool are_few_newcomers(const std::vector<nats::ConnInfo>& clients,
+                         std::uint64_t newest_notified) const {
+    return mover_.moves_by_rate() && mode_ == ServerMode::normal &&
+           std::ssize(clients) <= result_.clients / 10 &&
+           std::ranges::all_of(clients,
+                               [&](const auto& client) { return client.cid > newest_notified; });
+  }
+
+  Result<void> prepare() {
+    if (const auto services = clients::find_auth_callouts(context_.poller)) {
+      for (const auto& [account, instances] : *services)
+        TRY(move_auth_callout(account, instances));
+    }
+    return wait_while_clients_leave(TRY(notify_all()));
+  }
+
+  Result<void> move_auth_callout(const std::string& account, clients::CalloutInstances instances) {
+    for (int moves = 0; instances.size() == 1 && instances.contains(node_); ++moves) {
+      if (moves == kMaxCalloutMoves) {
+        spared_.insert(instances.at(node_));
+        return refuse_unless_accepted(clients::kAuthCallout.at(
+            account,
+            fmt::format("The auth callout service keeps reconnecting to {}, and no instance is "
+                        "connected to another server.",
+                        node_),
+            "Connect an instance of the auth callout service to another server."));
+      }
+
+      const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::omit));
+      const auto service =
+          std::ranges::find(all, std::pair(node_, instances.at(node_)), &clients::Connection::id);
+      if (service == all.end()) return {};  // the service has already disconnected
+      TRY(expect_reconnects(context_, node_));
+      TRY(BatchMover(context_).move(node_, {service->client}, all));
+
+      instances = TRY(wait_for_auth_callout(account));
+      if (instances.empty()) {
+        return refuse_unless_accepted(
+            clients::kMissingClients.at(clients::application_of(service->client).name,
+                                        "This auth callout service has not reconnected.",
+                                        "Restart the service before you continue."));
+      }
+    }
+    return {};
+  }
+
+  // Returns no instances if none has subscribed in time.
+  Result<clients::CalloutInstances> wait_for_auth_callout(const std::string& account) const {
+    clients::CalloutInstances instances;
+    const auto is_back = [&] {
+      if (auto services = clients::find_auth_callouts(context_.poller))
+        instances = (*services)[account];
+      return !instances.empty();
+    };
+    TRY(context_.wait_until(
+        {node_ + ": waiting for the auth callout service", kCalloutTimeout, kPollInterval},
+        is_back));
+    return instances;
+  }
+
+  Result<void> refuse_unless_accepted(const findings::Finding& risk) {
+    auto accepted = findings::refusal({risk}, context_.plan.policy.accept);
+    if (!accepted) result_.obstacle = accepted.error();
+    return accepted;
+  }
+
+  Result<void> close_in_batches() {
+    const auto newest_notified = newest_client_;
+    int returned = 0;  // clients of the last batch that reconnected here (IfNotMoved::stop)
+    for (int stalled = 0; context_.clock.now() < mover_.deadline();) {
+      const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
+      auto clients = busiest_first(all);
+      if (clients.empty()) return {};
+      if (are_few_newcomers(clients, newest_notified)) {
+        result_.newcomers = static_cast<int>(clients.size());
+        result_.needs_closed_port = can_close_port_;
+        return {};
+      }
+
+      // Retry clients that reconnected here first: nats.js tries the same server once before
+      // others.
+      std::stable_partition(clients.begin(), clients.end(), [&](const auto& client) {
+        return client.cid > newest_notified;
+      });
+      if (stalled == kMaxStalledBatches) {
+        return Error(ErrorCode::refused,
+                     "clients keep returning to the same server or fail to reconnect: " +
+                         clients::describe_applications(clients));
+      }
+
+      TRY(expect_new_clients(context_, node_, clients, newest_client_));
+      const auto batch =
+          mover_.choose(clients, all, returned > 0 ? returned : static_cast<int>(clients.size()));
+      const auto arrivals = TRY(mover_.move(node_, batch, all));
+      result_.clients += arrivals.moved;
+      ++result_.batches;
+      base::report_progress(fmt::format(
+          "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
+
+      if (if_not_moved_ == IfNotMoved::stop) {
+        result_.needs_closed_port = can_close_port_ && arrivals.returned > 0 &&
+                                    arrivals.missing.empty() &&
+                                    has_returned_by_chance(batch, all, returned > 0);
+        if (result_.needs_closed_port) return {};
+        TRY(check_all_moved(arrivals, returned > 0));
+        result_.needs_closed_port =
+            can_close_port_ && returned > 0 && std::ssize(clients) > arrivals.moved;
+        if (result_.needs_closed_port) return {};
+        returned = arrivals.returned;
+      }
+      stalled = arrivals.moved == 0 ? stalled + 1 : 0;
+    }
+    return Error(ErrorCode::timeout,
+                 base::format_duration(playbook::move_budget(drain_.duration, total_clients_)) +
+                     " elapsed before all clients had moved");
+  }
+
+  // The clients that receive the most messages move while batches are small.
+  std::vector<nats::ConnInfo> busiest_first(const clients::Connections& all) const {
+    std::vector<nats::ConnInfo> clients;
+    for (const auto& [node, client] : all) {
+      if (node == node_ && must_be_moved(client) && is_selected(client)) clients.push_back(client);
+    }
+    clients = clients::quietest_first(std::move(clients));
+    std::ranges::reverse(clients);
+    return clients;
+  }
+
+  // Returns whether clients that reconnected to this server can probably reach another one. If not,
+  // they would be offline for the whole grace period. nats.js reorders its servers when the cluster
+  // changes. For other libraries, a client from the same host must be connected elsewhere.
+  bool has_returned_by_chance(const std::vector<nats::ConnInfo>& batch,
+                              const clients::Connections& all,
+                              bool is_second_attempt) const {
+    return std::ranges::any_of(batch, [&](const nats::ConnInfo& client) {
+      const auto is_sibling_elsewhere = [&](const clients::Connection& other) {
+        return other.node != node_ && other.client.lang == client.lang &&
+               other.client.ip == client.ip && must_be_moved(other.client);
+      };
+      return cluster::shuffles_servers(client) ||
+             (is_second_attempt && cluster::follows_gossip(client) &&
+              (client.lang.starts_with("nats.") || std::ranges::any_of(all, is_sibling_elsewhere)));
+    });
+  }
+
+  static Result<void> check_all_moved(const clients::Arrivals& arrivals, bool is_second_attempt) {
+    if (arrivals.returned > 0 && is_second_attempt)
+      return Error(ErrorCode::refused,
+                   "this is less disruptive for clients that reconnect to the same server");
+    if (arrivals.missing.empty()) return {};
+    return Error(ErrorCode::timeout,
+                 "some clients have not reconnected yet: " +
+                     clients::describe_applications(arrivals.missing));
+  }
+
+  // Notifies all clients, including natsctl's own, which move immediately. Returns them.
+  Result<std::vector<nats::ConnInfo>> notify_all() {
+    const auto id = TRY(find_server_id(context_.poller.cached(), node_));
+    auto all = TRY(context_.poller.clients(node_));
+    TRY(expect_new_clients(context_, node_, all, newest_client_));
+    std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
+    for (const auto& client : all)
+      TRY(request_for_client(*context_.poller.system(),
+                             id,
+                             "LDM",
+                             client.cid,
+                             &client == &all.back() ? Response::awaited : Response::ignored));
+    if (!all.empty()) {
+      base::report_progress(fmt::format(
+          "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
+    }
+    return all;
+  }
+
+  // Most applications ignore the notification, so the grace period lasts only while some react.
+  Result<void> wait_while_clients_leave(std::vector<nats::ConnInfo> notified) {
+    std::erase_if(notified, std::not_fn(must_be_moved));
+    clients::Departures departures(notified);
+    auto last_reaction = context_.clock.now();
+    const auto have_stopped_leaving = [&]() -> Result<bool> {
+      const auto clients = TRY(clients_to_move(context_.poller, node_));
+      const auto now = context_.clock.now();
+      if (departures.update(clients)) last_reaction = now;
+      return clients.empty() || now - last_reaction >= kReactionTime;
+    };
+    const auto grace = std::min<base::nanoseconds>(mover_.deadline() - last_reaction, drain_.grace);
+    TRY(context_.wait_until(
+        {node_ + ": waiting for clients to leave", grace, listing_interval(total_clients_)},
+        have_stopped_leaving));
+    return {};
+  }
+
+  const Context& context_;
+  const ServerMode mode_;
+  const IfNotMoved if_not_moved_;
+  const plan::Policy::Drain& drain_;
+  const std::string node_;
+  const bool can_close_port_;        // in lame duck mode, only HTTP monitoring lists the clients
+  std::uint64_t newest_client_ = 0;  // the highest connection ID recorded so far
+  std::set<std::uint64_t> spared_;   // auth callout services that do not move
+  std::optional<std::set<std::uint64_t>> selected_;  // by ID; unset if all clients are moved
+  const int total_clients_ = cluster::total_clients(context_.poller.cached());
+  BatchMover mover_{context_, mode_};
+  DrainResult result_;
+};
+
+void add_drain_notes(const Context& context,
+                     const DrainResult& drained,
+                     const std::string& prefix = {}) {
+  if (drained.clients > 0) context.add_note(prefix + drained.text());
+  if (!drained.incomplete_reason.empty())
+    context.add_note("lame duck mode will disconnect the remaining clients: " +
+                     drained.incomplete_reason);
+}
+
+}  // namespace
+
+std::string DrainResult::text() const {
+  return fmt::format(
+      "{} drained in {}{}",
+      base::count_of(static_cast<std::size_t>(clients), "client"),
+      batches == 1 ? "1 batch" : fmt::format("{} batches", batches),
+      newcomers == 0 ? "" : fmt::format("; {} connected since the drain began", newcomers));
+}
+
+Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
+                                                    const std::string& node) {
+  auto clients = TRY(poller.clients(node));
+  std::erase_if(clients, std::not_fn(must_be_moved));
+  return clients;
+}
+
+Result<clients::Connections> list_connections(const cluster::Poller& poller,
+                                              cluster::Poller::Subjects subjects,
+                                              const std::string& skipped_node) {
+  clients::Connections connections;
+  const auto snapshot = poller.cached();
+  const auto servers = responsive_servers(snapshot, skipped_node);
+  auto lists = query_servers(servers, [&](const std::string& node) {
+    const bool is_large = snapshot.find(node)->varz->subscriptions > cluster::kMaxSubscriptions;
+    return poller.clients(node, is_large ? cluster::Poller::Subjects::omit : subjects);
+  });
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (!lists[i]) return std::move(lists[i]).error().in(servers[i]);
+    for (auto& client : *lists[i])
+      connections.push_back({servers[i], std::move(client)});
+  }
+  return connections;
+}
+
+Result<void> disconnect(const Context& context,
+                        const std::string& node,
+                        const std::vector<nats::ConnInfo>& clients,
+                        ServerMode mode) {
+  auto* system = context.poller.system();
+  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  const auto id = TRY(find_server_id(context.poller.cached(), node));
+  const auto fetch_connz = [&](const base::Json& options) {
+    return mode == ServerMode::normal
+               ? system->request_server(id, "CONNZ", options)
+               : context.poller.request(node, cluster::MonitoringEndpoint::connz, options);
+  };
+
+  const bool is_timed = clients.size() <= kMaxTimedBatch;
+  for (const auto& client : clients) {
+    if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
+    const auto requested = context.clock.now();
+    const bool is_awaited = mode == ServerMode::normal && &client == &clients.back();
+    TRY(request_for_client(
+        *system, id, "KICK", client.cid, is_awaited ? Response::awaited : Response::ignored));
+    // A reconnect takes several times as long if many happen at once.
+    const auto interval = is_timed && clients::is_busy_tls_subscriber(client)
+                              ? kTlsKickInterval
+                              : std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
+    TRY(context.pause(interval - std::min(interval, context.clock.now() - requested)));
+  }
+  return {};
+}
+
+BatchMover::BatchMover(const Context& context, ServerMode mode)
+    : context_(context),
+      mode_(mode),
+      total_clients_(cluster::total_clients(context.poller.cached())),
+      deadline_(context.clock.now() +
+                playbook::move_budget(context.plan.policy.drain.duration, total_clients_)),
+      size_(mode == ServerMode::lame_duck ? playbook::kFirstBatchInLameDuckMode : 1) {
+  if (!playbook::has_many_clients(total_clients_)) return;
+  rate_mover_.emplace(context);
+  size_ = std::max(size_, clients::ReconnectWindow::min_batch_size(total_clients_));
+}
+
+void BatchMover::skip_slow_start() {
+  if (moves_by_rate()) size_ = total_clients_;
+}
+
+std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>& candidates,
+                                               const clients::Connections& all,
+                                               int limit) const {
+  std::vector<nats::ConnInfo> eligible;
+  int hidden = 0;
+  for (const auto& client : candidates) {
+    if (moves_by_rate() || !has_unobservable_auth(client) || ++hidden <= kHiddenAuthsPerBatch)
+      eligible.push_back(client);
+  }
+  return clients::choose_batch(eligible, all, std::min(size_, limit));
+}
+
+Result<clients::Arrivals> BatchMover::move(const std::string& node,
+                                           const std::vector<nats::ConnInfo>& batch,
+                                           const clients::Connections& all) {
+  const auto kick = [&](const auto& some) { return disconnect(context_, node, some, mode_); };
+  const int sent = static_cast<int>(batch.size());
+  bool is_slow = false;
+  if (rate_mover_) {
+    auto arrivals = TRY(rate_mover_->move(node, batch, kick, deadline_));
+    // The batch is too small to show in the connection counts, so track each client.
+    if (sent < clients::ReconnectWindow::min_batch_size(total_clients_) &&
+        context_.clock.now() < deadline_)
+      arrivals = TRY(wait_for_each(node, batch, all, is_slow));
+    if (arrivals.missing.empty() && arrivals.returned == 0)
+      size_ = std::max(size_, sent * kGrowthByRate);
+    return arrivals;
+  }
+
+  const auto before = context_.poller.cached();
+  TRY(kick(batch));
+  TRY(context_.pause(kHiddenAuthTime * std::ranges::count_if(batch, has_unobservable_auth)));
+  auto arrivals = TRY(wait_for_each(node, batch, all, is_slow));
+  const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
+                              clients::are_others_busy(node, before, context_.poller.cached());
+  size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
+  return arrivals;
+}
+
+Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
+                                                    const std::vector<nats::ConnInfo>& batch,
+                                                    const clients::Connections& all,
+                                                    bool& is_slow) const {
+  clients::Arrivals arrivals{.missing = batch};
+  auto last_arrival = context_.clock.now();
+  const auto has_settled = [&] {
+    const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit);
+    auto next = now ? clients::find_arrivals(node, batch, all, *now) : arrivals;
+    is_slow = is_slow || !now || std::ranges::any_of(next.authenticating, [&](const auto& id) {
+                return arrivals.authenticating.contains(id);
+              });
+    if (next.missing.size() < arrivals.missing.size()) last_arrival = context_.clock.now();
+    arrivals = std::move(next);
+
+    // The missing clients may have reconnected to an unmonitored server.
+    if (now && context_.plan.has_unmonitored_servers() &&
+        context_.clock.now() - last_arrival >= kReactionTime) {
+      arrivals.moved += static_cast<int>(arrivals.missing.size());
+      arrivals.missing.clear();
+    }
+    return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
+  };
+
+  TRY(context_.wait_until({.progress = node + ": waiting for clients to reconnect",
+                           .interval = listing_interval(total_clients_)},
+                          has_settled));
+  return arrivals;
+}
+
+DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved) {
+  auto* system = context.poller.system();
+  if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
+  if (!has_other_healthy_server(context.poller.cached(), node.name) &&
+      !has_other_healthy_server(context.poller.fetch(cluster::Freshness::health()), node.name))
+    return {.incomplete_reason = "no other healthy server found"};
+  system->avoid(net::client_url(node));
+  auto result = ClientDrain(context, node, if_not_moved, ServerMode::normal).run();
+  system->avoid("");
+  return result;
+}
+
+bool is_behind_service(const Context& context, const plan::Node& node) {
+  const auto now = context.poller.cached();
+  const auto* sample = now.find(node.name);
+  return platform::traits_of(node.executor).has_ephemeral_address && sample && sample->varz &&
+         sample->varz->connect_urls.empty() &&
+         playbook::can_disconnect_clients(sample->varz->version);
+}
+
+Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node) {
+  auto* system = context.poller.system();
+  if (!system) return false;
+  const auto snapshot = context.poller.cached();
+  const auto* sample = snapshot.find(node.name);
+  const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
+  const bool can_drain =
+      advertises && playbook::can_drain_in_batches(
+                        context.plan.policy.drain, /*has_access=*/true, sample->varz->version);
+  const auto drained = can_drain ? drain_server(context, node, IfNotMoved::stop) : DrainResult();
+  if (drained.obstacle) return *drained.obstacle;
+  add_drain_notes(context, drained);
+  // Move natsctl's own connection away, so that a server with no other clients exits immediately.
+  system->avoid(net::client_url(node));
+  static_cast<void>(system->verify());  // reconnects by a request through another server
+  return drained.needs_closed_port ||
+         (context.plan.policy.drain.adaptive && node.monitor && is_behind_service(context, node));
+}
+
+void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
+  add_drain_notes(context,
+                  ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run(),
+                  "in lame duck mode, ");
+}
+
+}  // namespace actions

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/control.h"
+
+#include "base/user_name.h"
+#include "checks/config_checks.h"
+#include "commands/acceptance.h"
+#include "commands/execute_run.h"
+#include "commands/monitoring_proxy.h"
+#include "commands/operations/operation.h"
+#include "commands/review.h"
+#include "commands/unfinished_run.h"
+#include "commands/upgrade.h"
+#include "commands/web_page.h"
+#include "output/console.h"
+#include "output/overview.h"
+#include "plan/plan_reader.h"
+#include "playbook/operation_type.h"
+#include "run/control_request.h"
+#include "run/journal.h"
+#include "run/recovery_options.h"
+#include "run/rollback_checks.h"
+#include "run/run_state.h"
+
+#include <optional>
+
+#include <fmt/format.h>
+
+namespace commands {
+
+namespace {
+
+// Defaults to the newest run, or to the run that it left paused if the newest run has finished.
+base::Result<std::string> find_run(const run::RunStore& store, const std::string& id) {
+  auto found = TRY(store.find(id));
+  const auto events =
+      id.empty() ? run::load_journal(store.journal_of(found)) : std::vector<run::Event>();
+  const auto state = events ? run::fold(*events) : run::RunState();
+  if (state.phase != run::Phase::finished || !state.paused_run) return found;
+  return store.find(state.paused_run->run);
+}
+
+// Sends a control request to the natsctl process that executes the run.
+int send_and_confirm(const run::RunStore& store,
+                     const run::RunState& state,
+                     run::ControlRequest request) {
+  const auto& run = state.run;
+  if (auto sent = run::send_request(store, run, request, base::user_at_host()); !sent) {
+    const bool is_refused = sent.error().code == base::ErrorCode::refused;
+    return output::fail(sent.error(), is_refused ? run::kUsageError : run::kInternalError);
+  }
+
+  switch (request) {
+    case run::ControlRequest::pause:
+      output::print_line(fmt::format("run {} will pause before the next node; resume it with: {}",
+                                     run,
+                                     run::command_line(state.state_dir, {"resume", run})));
+      break;
+    case run::ControlRequest::abort:
+      output::print_line(fmt::format("run {} will abort before the next node", run));
+      break;
+    case run::ControlRequest::rollback:
+      output::print_line(fmt::format(
+          "run {} will roll back all upgraded nodes instead of starting the next node", run));
+      break;
+    case run::ControlRequest::approve:
+      output::print_line(fmt::format("run {} is approved and will continue", run));
+      break;
+  }
+  return run::kSuccess;
+}
+
+// `natsctl resume` for a run that another process executes, and that waits for an approval or a hold.
+int answer_waiting_run(const Settings& settings,
+                       const run::RunState& state,
+                       const RunOptions& options) {
+  const auto pause = run::command_line(state.state_dir, {"pause", state.run});
+  const bool has_settings = !options.approve.empty() || !options.hold_while.empty() ||
+                            !options.notify_file.empty() || !options.deadline.empty();
+  if (state.question && !has_settings)
+    return send_and_confirm(settings.store(), state, run::ControlRequest::approve);
+  return output::fail(
+      settings.output,
+      run::Reason::locked,
+      fmt::format(
+          "run {} is still active. {}\nTo resume it with different options, pause it first: {}",
+          state.run,
+          run::describe_wait(state),
+          pause));
+}
+
+bool is_taken_over(Session& session, const run::RunState& state) {
+  const auto status =
+      run::Leases(session.plan, session.executors, *session.clock, lease_options("", false)).read();
+  return state.is_recorded && status &&
+         (!status->record ||
+          (status->record->run != state.run && !status->record->keeps_paused(state.run)));
+}
+
+// Checks a rollback, prints its plan and asks for confirmation. Returns an exit code if the
+// rollback must not proceed. An active run performs the checks itself, once its current node is
+// serving again.
+std::optional<int> review_rollback(Session& session,
+                                   const run::RunState& state,
+                                   const ControlOptions& options,
+                                   bool is_live) {
+  const auto& settings = session.settings;
+  const bool is_text = settings.output == output::Output::text;
+  findings::Findings found;
+  if (!is_live || options.dry_run) {
+    found = run::check_rollback(session.plan, state, {session.executors, *session.poller});
+    if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  }
+
+  const auto overview =
+      output::overview_of_rollback(state, session.poller->cached(), settings.terminal());
+  if (options.dry_run) {
+    if (is_text) output::print(overview + "\n");
+    return print_verdict(settings, found, session.plan.policy.accept);
+  }
+  const int exit_code = confirm(session,
+                                {.overview = overview,
+                                 .findings = found,
+                                 .action = "Roll back",
+                                 .is_confirmed = options.yes});
+  return exit_code == run::kSuccess ? std::nullopt : std::optional(exit_code);
+}
+
+// Starts a run that undoes this one, and takes it over if it is unfinished.
+int undo_by_new_run(const Settings& settings,
+                    const run::RunState& state,
+                    const ControlOptions& options) {
+  auto source = operation_for(state.steps).undo(state);
+  if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
+  auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
+  // Do not reuse these acceptances: a rollback changes the same keys, but with different effects.
+  std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
+    return findings::id_of(entry) == plan::kConfigChangeRisk ||
+           findings::id_of(entry) == checks::kPermissionRevoked.id;
+  });
+  if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
+  if (options.dry_run) return check_plan(settings, *source);
+  return upgrade_cluster(
+             settings, {.source = *source, .yes = options.yes, .run_options = options.run_options})
+      .exit_code;
+}
+
+}  // namespace
+
+int resume_run(const Settings& settings, const ControlOptions& options) {
+  if (!options.run_options.deadline.empty() &&
+      !duration_option("--deadline", options.run_options.deadline))
+    return run::kUsageError;
+
+  const auto store = settings.store();
+  const auto run = find_run(store, options.run);
+  if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
+  const auto events = run::load_journal(store.journal_of(*run));
+  if (!events)
+    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
+  const auto state = run::fold(*events);
+
+  if (events->empty()) {
+    return output::fail(
+        settings.output,
+        run::Reason::usage_error,
+        fmt::format("run {} stopped before its first step; start a new one with: natsctl upgrade",
+                    *run));
+  }
+  if ((state.question || state.hold) && store.is_active(*run))
+    return answer_waiting_run(settings, state, options.run_options);
+
+  const auto run_options = with_site(settings, options.run_options);
+  if (!run_options) return run::kUsageError;
+  if (has_next_hop(settings, state)) {
+    return follow_path(
+        settings, {.reason = run::Reason::succeeded, .run = *run, .events = *events}, *run_options);
+  }
+  if (state.phase == run::Phase::finished) {
+    return output::fail(settings.output,
+                        state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
+                        fmt::format("run {} has already finished: {}", *run, state.message));
+  }
+
+  auto plan = load_plan_of_run(store, state);
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
+  if (!has_required_tools(*plan)) return run::kUsageError;
+
+  RunSummary summary;
+  {  // the session stops polling at the end of this scope
+    Session session(settings, *std::move(plan));
+    // On failure, the already staged releases are enough. A recovery restart installs nothing.
+    if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
+    MonitoringProxy proxy(session);
+    if (const int exit_code = store.holder() ? run::kSuccess : proxy.open(true)) return exit_code;
+    summary = proxy.after(resume(session, *run, *run_options));
+  }
+  return follow_path(settings, std::move(summary), *run_options);
+}
+
+int send_or_execute(const Settings& settings,
+                    const ControlOptions& options,
+                    run::ControlRequest request) {
+  const auto store = settings.store();
+  const auto run = find_run(store, options.run);
+  if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
+  const auto events = run::load_journal(store.journal_of(*run));
+  if (!events)
+    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
+  const auto state = run::fold(*events);
+
+  const bool is_running = store.is_active(*run);
+  const bool is_rollback = request == run::ControlRequest::rollback;
+  if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
+    return undo_by_new_run(settings, state, options);
+  auto rejection = run::rejection_reason(request, state, is_running);
+  if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
+  if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
+  if (is_running && !is_rollback) return send_and_confirm(store, state, request);
+
+  auto plan = load_plan_of_run(store, state);
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
+  if (!has_required_tools(*plan)) return run::kUsageError;
+  Session session(settings, *std::move(plan));
+  MonitoringProxy proxy(session);
+  if (!is_running && !options.dry_run) {
+    if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;
+  }
+
+  // Skip the confirmation for a run that was taken over, because the request only ends that run.
+  if (is_rollback && (is_running || options.dry_run || !is_taken_over(session, state))) {
+    if (const auto exit_code = review_rollback(session, state, options, is_running))
+      return *exit_code;
+  }
+
+  // The run may have stopped during the confirmation prompt.
+  if (is_running && store.holder()) return send_and_confirm(store, state, request);
+  // Needed only if the temporary node was removed.
+  if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
+  return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
+}
+
+}  // namespace commands

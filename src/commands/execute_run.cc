@@ -1,0 +1,547 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/execute_run.h"
+
+#include "actions/action_table.h"
+#include "actions/clients/reconnects.h"
+#include "base/build_info.h"
+#include "base/digest.h"
+#include "base/environment.h"
+#include "base/host_name.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "base/user_name.h"
+#include "base/wait.h"
+#include "checks/auth_failures.h"
+#include "checks/outdated_servers.h"
+#include "commands/edit_configs.h"
+#include "commands/release_path.h"
+#include "commands/run_controls.h"
+#include "commands/stop_conditions.h"
+#include "commands/traffic.h"
+#include "commands/unfinished_run.h"
+#include "commands/web_page.h"
+#include "gates/gate_waiter.h"
+#include "output/console.h"
+#include "output/run_summary.h"
+#include "output/run_view.h"
+#include "plan/plan_reader.h"
+#include "plan/plan_writer.h"
+#include "platform/platform.h"
+#include "run/cluster_sampler.h"
+#include "run/consumer_recovery.h"
+#include "run/control_request.h"
+#include "run/rollback_checks.h"
+#include "run/runner.h"
+#include "web/document.h"
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <thread>
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace commands {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+run::RunStarted first_event(const Session& session,
+                            const NewRun& new_run,
+                            const std::string& plan_text) {
+  const auto& plan = session.plan;
+  run::RunStarted started{.natsctl = std::string(base::kNatsctlVersion),
+                          .command = new_run.command,
+                          .arguments = session.settings.arguments,
+                          .state_dir = session.settings.state_dir_option(),
+                          .host = base::host_name(),
+                          .user = base::user_at_host(),
+                          .cluster = plan.cluster.empty() ? "cluster" : plan.cluster,
+                          .release = plan.release.version,
+                          .playbook = new_run.playbook,
+                          .plan_file = plan.file.string(),
+                          .plan_sha256 = base::sha256(plan_text),
+                          .temp_node = plan.temp_node ? plan.temp_node->node.name : "",
+                          .verified = new_run.verified,
+                          .changes = new_run.changes,
+                          .steps = new_run.steps,
+                          .predecessor = new_run.predecessor,
+                          .paused_run = new_run.paused_run};
+  for (const auto& node : plan.nodes)
+    started.servers.push_back(node.name);
+  for (const auto& [step, duration] : new_run.forecast.durations)
+    started.forecast[step] = std::chrono::duration_cast<base::milliseconds>(duration);
+  return started;
+}
+
+// Location of a run: its directory and log, and the state lock, which is held until the run stops.
+struct ActiveRun {
+  run::RunStore store;
+  std::optional<base::FileLock> lock;
+  std::string holder;  // of the state lock
+  std::string run;
+};
+
+// Makes the run known to other processes, and begins its log.
+void announce_run(const ActiveRun& active_run) {
+  const auto& store = active_run.store;
+  store.clear_request(active_run.run);
+  if (auto named = store.name_holder({.description = active_run.holder, .run = active_run.run});
+      !named)
+    output::print_error(named.error().what);
+  const auto file = store.run_directory(active_run.run) / "natsctl.log";
+  if (auto opened = base::log::copy_to_file(file); !opened)
+    output::print_error(opened.error().what);
+}
+
+platform::Executors make_lease_executors(const Session& session) {
+  platform::Executors executors;
+  for (const auto& name : session.servers())
+    executors[name] = platform::make_executor(*session.plan.find(name));
+  return executors;
+}
+
+run::RunnerOptions runner_options(Session& session,
+                                  const ActiveRun& active_run,
+                                  const StopConditions& stops,
+                                  Traffic& traffic,
+                                  const RunOptions& options) {
+  run::RunnerOptions result;
+  result.graceful = stops.graceful();
+  // A run that is not kept cannot be resumed, so there is no safe point to wait for.
+  const auto& interrupt = *session.settings.interrupt;
+  result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
+  result.deadline = stops.deadline();
+  result.user = base::user_at_host();
+  result.lease = lease_options(active_run.run, options.take_over);
+  result.signal = session.settings.graceful();
+
+  result.pending_request = [store = active_run.store, run = active_run.run] {
+    return store.pending_request(run);
+  };
+  result.pending_approval = [store = active_run.store,
+                             run = active_run.run](std::uint64_t question) {
+    return store.pending_approval(run, question);
+  };
+
+  result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
+  result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
+  result.find_outdated_servers = [&session] {
+    return checks::describe_outdated_servers(session.plan, *session.poller);
+  };
+  if (traffic.flows()) result.traffic = [&traffic] { return traffic.finish(); };
+  return result;
+}
+
+// Returns the path as a shell user would type it.
+std::string abbreviate_home(const run::fs::path& file) {
+  const auto home = base::environment_variable("HOME") + "/";
+  const auto path = file.string();
+  return home.size() > 2 && path.starts_with(home) ? "~/" + path.substr(home.size()) : path;
+}
+
+// Reports a server that an immediate stop has left down. The summary does not, because the run may
+// make no further request after such a stop.
+void report_stopped_server(Session& session, const run::RunState& state) {
+  const auto at = session.executors.find(state.node_in_progress());
+  if (at == session.executors.end() || state.phase == run::Phase::finished ||
+      (state.reason && state.reason != run::Reason::interrupted))
+    return;
+  const base::CleanupScope cleanup;
+  const auto facts = at->second->facts();
+  if (facts && !facts->running && !facts->is_restarting)
+    output::print_error(at->first + " is down");
+}
+
+run::Reason report_outcome(Session& session,
+                           const ActiveRun& active_run,
+                           const run::RunState& state,
+                           const Result<run::Outcome>& outcome,
+                           const RunOptions& options) {
+  const auto& settings = session.settings;
+  // Without an outcome, the journal could not be written.
+  const auto reason = outcome                            ? outcome->reason
+                      : state.node_in_progress().empty() ? run::Reason::internal_error
+                                                         : run::Reason::journal_failed;
+  if (!outcome || !outcome->is_recorded)
+    output::fail(settings.output, reason, outcome ? outcome->text : outcome.error().what);
+  if (!options.keeps_run || (options.will_retry && options.will_retry(state))) return reason;
+  report_stopped_server(session, state);
+  if (settings.output == output::Output::text) {
+    output::print(output::next_steps_text(
+        state, abbreviate_home(active_run.store.report_of(active_run.run)), settings.terminal()));
+  }
+  return reason;
+}
+
+void write_report(const ActiveRun& active_run,
+                  const run::Journal& journal,
+                  const std::string& additional_file) {
+  const auto with_samples = run::load_journal(journal.path());
+  const auto page = web::html_report(with_samples ? *with_samples : journal.events());
+  const auto file = active_run.store.report_of(active_run.run);
+  if (auto written = base::write_file(file, page, base::FileMode::secret); !written) {
+    output::print_error(written.error().what);
+  }
+  if (additional_file.empty()) return;
+  if (auto written = base::write_file(additional_file, page); !written)
+    output::print_error(written.error().what);
+}
+
+// Starts a thread that prints new events, so that a slow reader of stdout cannot block the run.
+// When stopped, the thread first prints the remaining journal events.
+std::unique_ptr<base::Thread> start_view(const Session& session,
+                                         const run::Journal& journal,
+                                         const RunOptions& options) {
+  run::JournalReader reader(journal.path());
+  output::RunView view(
+      output::console().out(), session.settings.output, session.settings.terminal());
+  if (options.keeps_run) view.acknowledge_signals(*session.settings.interrupt);
+  view.take_answers(
+      [store = session.settings.store(), run = journal.run()](run::ControlRequest answer) {
+        if (const auto sent = run::send_request(store, run, answer, base::user_at_host()); !sent)
+          output::print_error(sent.error().what);
+      });
+
+  // A read error can be ignored here: follow() reads the same lines again and reports it.
+  if (const auto earlier = reader.read()) {
+    for (const auto& event : *earlier)
+      view.add(event);
+  }
+
+  return std::make_unique<base::Thread>(
+      [reader = std::move(reader),
+       view = std::make_shared<output::RunView>(std::move(view)),
+       &clock = *session.clock](const std::stop_token& stop) mutable {
+        if (const auto followed = view->follow(reader, clock, stop, [] { return true; }); !followed)
+          output::print_error(followed.error().what);
+      });
+}
+
+// Like start_view(), but prints only restarts and the progress of long steps, to stderr.
+std::unique_ptr<base::Thread> start_brief_view(const Session& session,
+                                               const run::Journal& journal) {
+  constexpr auto kMaxSilence = std::chrono::seconds(15);
+  return std::make_unique<base::Thread>([reader = run::JournalReader(journal.path()),
+                                         &clock = *session.clock,
+                                         kMaxSilence](const std::stop_token& stop) mutable {
+    run::RunState state;
+    auto last_line = clock.now();
+    while (clock.wait(std::chrono::milliseconds(250), stop)) {
+      const auto events = reader.read();
+      if (!events) return;
+      for (const auto& event : *events) {
+        run::apply(state, event);
+        const auto* step = state.find(event.step);
+        const bool restarts =
+            event.is<run::StepStarted>() && step && step->type().restarts_member();
+        if (!restarts && (!event.is<run::StepWaiting>() || clock.now() - last_line < kMaxSilence))
+          continue;
+        output::print_error("rehearsal: " +
+                            (restarts ? "restarting the copy of " + event.node : event.text));
+        last_line = clock.now();
+      }
+    }
+  });
+}
+
+// Disables the operator's commands in a rehearsal. Sandbox nodes have the same names as the real
+// nodes, so the commands would affect the real cluster.
+void skip_commands(std::vector<actions::Action>& actions) {
+  for (auto& action : actions) {
+    if (playbook::action_type(action.name).effect != playbook::Effect::runs_command) continue;
+    action.apply = [](actions::Context& context) {
+      context.add_note("not executed in a rehearsal");
+      return Result<void>();
+    };
+  }
+}
+
+void skip_preflight(std::vector<actions::Action>& actions) {
+  std::ranges::find(actions, playbook::kPreflight, &actions::Action::name)->apply =
+      [](actions::Context&) { return Result<void>(); };
+}
+
+std::vector<actions::Action> actions_for(const RunOptions& options) {
+  auto actions = actions::action_table();
+  if (options.is_rehearsal()) skip_commands(actions);
+  if (options.is_checked) skip_preflight(actions);
+  return actions;
+}
+
+run::WaitAtGate make_gate_callback(gates::GateWaiter& waiter) {
+  return [&waiter](const gates::GateRequest& request) {
+    return waiter.wait(request).status(*request.step.gate);
+  };
+}
+
+auto make_node_observer(Session& session) {
+  return [&session](const run::RunState& state, const std::string& node) {
+    return run::observe_node(session.plan, state, node, {session.executors, *session.poller});
+  };
+}
+
+std::optional<base::nanoseconds> time_limit_of(const RunOptions& options) {
+  return options.deadline.empty() ? std::nullopt : duration_option("--deadline", options.deadline);
+}
+
+// The probe tries all servers and reports only the last one, so credentials are checked separately.
+std::string describe_probe_failure(Session& session, const Error& error) {
+  std::vector<std::string> auth_errors;
+  for (const auto& finding : checks::find_auth_failures(session.plan, session.poller->fetch()))
+    auth_errors.push_back(findings::to_line(finding));
+  return auth_errors.empty() ? error.what : base::join(auth_errors, "\n");
+}
+
+RunSummary fail_to_start(const Settings& settings, run::Reason reason, const std::string& text) {
+  output::fail(settings.output, reason, text);
+  return {.reason = reason};
+}
+
+std::optional<base::nanoseconds> time_until(std::optional<base::Time> deadline,
+                                            const base::Clock& clock) {
+  if (!deadline) return std::nullopt;
+  return std::max<base::nanoseconds>(*deadline - clock.now(), std::chrono::milliseconds(1));
+}
+
+struct StartedProbe {
+  std::unique_ptr<Traffic> traffic;
+  bool is_missing = false;  // required but not running: pause after the current node
+};
+
+// Starts the plan's traffic probe. Fails only if the run must not continue without it.
+Result<StartedProbe> start_probe(Session& session,
+                                 const playbook::Steps& steps,
+                                 const run::RunState& state,
+                                 const RunOptions& options) {
+  auto traffic = Traffic::start(session, steps);
+  if (traffic) return StartedProbe{.traffic = *std::move(traffic)};
+  // An abort or a rollback does not need the probe.
+  const bool is_needed = options.traffic == RunOptions::Traffic::required && !state.request;
+  const auto failure = describe_probe_failure(session, traffic.error());
+  // The probe may need the server that the run has stopped (I7).
+  const auto node = state.node_in_progress();
+  if (is_needed && node.empty()) return Error(ErrorCode::io, failure);
+  output::print_error(failure);
+  if (is_needed)
+    output::print_error(fmt::format(
+        "finishing the steps for {} without the traffic probe, then pausing the run", node));
+  return StartedProbe{.traffic = std::make_unique<Traffic>(), .is_missing = is_needed};
+}
+
+using Start = std::function<Result<run::Outcome>(run::Runner&)>;
+
+// The steps of a run, and the callback that starts the runner on them.
+struct Execution {
+  const playbook::Steps& steps;
+  const Start& start;
+};
+
+RunSummary run_steps(Session& session,
+                     ActiveRun& active_run,
+                     run::Journal& journal,
+                     const Execution& execution,
+                     const RunOptions& options) {
+  // Ctrl-C also kills tee in `natsctl upgrade | tee`, but the run must still reach a safe point.
+  std::signal(SIGPIPE, SIG_IGN);
+
+  const auto state = run::fold(journal.events());
+  const auto probe = start_probe(session, execution.steps, state, options);
+  if (!probe) return fail_to_start(session.settings, run::Reason::not_ready, probe.error().what);
+  auto& traffic = *probe->traffic;
+  announce_run(active_run);
+  const auto has_request = [&] {
+    return active_run.store.pending_request(active_run.run).has_value();
+  };
+  const StopConditions stops(session.settings, *session.clock, time_limit_of(options), has_request);
+
+  gates::GateWaiter waiter(
+      *session.clock,
+      [&](const auto& freshness) { return session.poller->fetch(freshness); },
+      [&](base::Time time) { return session.poller->cached_at(time); });
+  const auto actions = actions_for(options);
+  auto lease_executors = make_lease_executors(session);
+  run::RunnerContext context{.plan = session.plan,
+                             .actions = actions,
+                             .executors = session.executors,
+                             .lease_executors = lease_executors,
+                             .poller = *session.poller,
+                             .clock = *session.clock,
+                             .wait_at_gate = make_gate_callback(waiter),
+                             .observe = make_node_observer(session)};
+
+  auto runner_settings = runner_options(session, active_run, stops, traffic, options);
+  if (probe->is_missing)
+    runner_settings.pending_request = [] {
+      return run::RequestReceived{.request = run::ControlRequest::pause, .by = "natsctl"};
+    };
+  runner_settings.controls =
+      controls_from(options, state.run.empty() ? options.inherited : state.controls);
+  const auto notifier =
+      options.is_rehearsal() ? nullptr : start_notifier(runner_settings.controls, journal.path());
+  run::Runner runner(context, std::move(runner_settings), journal);
+  if (options.site) show_on_site(*options.site, active_run.run);
+  auto view =
+      options.is_quiet ? start_brief_view(session, journal) : start_view(session, journal, options);
+  const auto outcome = [&] {
+    const run::ClusterSampler sampler(
+        journal,
+        *session.clock,
+        *context.flows,
+        [&] { return session.poller->cached(); },
+        [&] { return traffic.take_gaps(); });
+    run::ConsumerRecovery consumer_recovery(
+        session.plan, *session.poller, *session.clock, [&] { return runner.holds_lease(); });
+    context.consumer_recovery = &consumer_recovery;
+    return execution.start(runner);
+  }();
+  const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
+  active_run.store.clear_request(active_run.run);
+  remove_finished_draft(session, runner.state());
+  active_run.lock.reset();  // unlock first, because the view may block on stdout
+  write_report(active_run, journal, options.html);
+  view.reset();  // waits until all events are printed
+  const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
+  if (notifier) wait_for_last_posts(*notifier, session.settings);
+  return {.reason = reason,
+          .run = active_run.run,
+          .events = journal.events(),
+          .is_asked_to_stop = is_asked_to_stop,
+          .time_left = time_until(stops.deadline(), *session.clock)};
+}
+
+Result<ActiveRun> acquire_state_lock(const Settings& settings, const std::string& command) {
+  auto store = settings.store();
+  auto holder = fmt::format("natsctl {}, process {}", command, ::getpid());
+  auto lock = TRY(store.lock({.description = holder, .run = ""}));
+  return ActiveRun{
+      .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
+}
+
+// Removes a run that did not start. Otherwise it would become the newest run, which `natsctl
+// resume` selects by default.
+void remove_run(const ActiveRun& active_run) {
+  std::error_code failure;
+  if (!active_run.run.empty())
+    run::fs::remove_all(active_run.store.run_directory(active_run.run), failure);
+}
+
+RunSummary fail_to_lock(const Settings& settings, const Error& error) {
+  const bool is_held = error.code == ErrorCode::refused;
+  return fail_to_start(
+      settings, is_held ? run::Reason::locked : run::Reason::internal_error, error.what);
+}
+
+}  // namespace
+
+std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state) {
+  const auto text = base::read_file(store.plan_of(state.run));
+  if (!text) {
+    output::print_error(text.error().what);
+    return std::nullopt;
+  }
+  base::Problems problems;
+  auto plan = plan::parse_plan(state.plan_file, *text, problems);
+  for (const auto& problem : problems)
+    output::print_error(problem.text());
+  if (!plan) return std::nullopt;
+  plan->policy.accept.add_all(state.accepted.entries);
+  return plan;
+}
+
+std::optional<base::nanoseconds> duration_option(const std::string& name, const std::string& text) {
+  const auto duration = base::parse_duration(text);
+  if (duration) return *duration;
+  output::print_error(fmt::format("{}: {}", name, duration.error().what));
+  return std::nullopt;
+}
+
+RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
+  auto active_run = acquire_state_lock(session.settings, new_run.command);
+  if (!active_run) return fail_to_lock(session.settings, active_run.error());
+
+  // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
+  auto& release = session.plan.release;
+  if (release.sha256.empty()) {
+    if (const auto digest = base::sha256_of_file(release.binary)) release.sha256 = *digest;
+  }
+  // Pins the reviewed keep_online streams for this run only, because traffic may change the choice.
+  const auto reusable = session.plan;
+  if (new_run.kept_online) session.plan.policy.jetstream.keep_online = new_run.kept_online;
+  const auto text = plan::write_plan(session.plan);
+
+  const auto create_journal = [&]() -> Result<run::Journal> {
+    active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
+    TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
+    if (new_run.target) {
+      TRY(base::write_file(active_run->store.next_plan_of(active_run->run),
+                           plan::write_plan(with_release(reusable, *new_run.target)),
+                           base::FileMode::secret));
+    }
+    if (!session.has_plan_file) {  // a command in the summary may refer to the file
+      TRY(base::create_directory(session.plan.file.parent_path()));
+      TRY(base::write_file(session.plan.file, plan::write_plan(reusable), base::FileMode::secret));
+    }
+    if (const auto& store = active_run->store; !new_run.repeats.empty())
+      TRY(actions::inherit_expected_clients(store.run_directory(new_run.repeats),
+                                            store.run_directory(active_run->run)));
+    return run::Journal::create(
+        active_run->store.journal_of(active_run->run), active_run->run, *session.clock);
+  };
+  auto journal = create_journal();
+  if (!journal) {
+    remove_run(*active_run);
+    return fail_to_start(session.settings, run::Reason::internal_error, journal.error().what);
+  }
+
+  const Start start = [&](run::Runner& runner) {
+    return runner.begin(first_event(session, new_run, text), new_run.findings);
+  };
+  auto result = run_steps(session, *active_run, *journal, {new_run.steps, start}, options);
+  if (journal->events().empty()) {
+    remove_run(*active_run);
+    result.run.clear();
+  }
+  return result;
+}
+
+namespace {
+
+// Continues an existing run.
+RunSummary continue_run(Session& session,
+                        const std::string& run,
+                        const std::string& command,
+                        const RunOptions& options,
+                        const Start& start) {
+  auto active_run = acquire_state_lock(session.settings, command);
+  if (!active_run) return fail_to_lock(session.settings, active_run.error());
+  active_run->run = run;
+  auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
+  if (!journal)
+    return fail_to_start(session.settings, run::Reason::journal_failed, journal.error().what);
+  const auto steps = run::fold(journal->events()).steps;
+  return run_steps(session, *active_run, *journal, {steps, start}, options);
+}
+
+}  // namespace
+
+RunSummary resume(Session& session, const std::string& run, const RunOptions& options) {
+  return continue_run(
+      session, run, "resume", options, [](run::Runner& runner) { return runner.resume(); });
+}
+
+RunSummary handle_idle_run(Session& session,
+                           const std::string& run,
+                           run::ControlRequest request,
+                           RunOptions options) {
+  options.traffic = RunOptions::Traffic::optional;
+  return continue_run(session, run, name_of(request), options, [request](run::Runner& runner) {
+    return runner.handle_request(request);
+  });
+}
+
+}  // namespace commands

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/monitoring_proxy.h"
+
+#include "actions/action_table.h"
+#include "base/first_few.h"
+#include "base/wait.h"
+#include "output/console.h"
+#include "plan/temp_node.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace commands {
+
+namespace {
+
+base::Result<void> apply_to_temp_node(Session& session, const std::string& action) {
+  playbook::Step step{.id = action, .action = action, .node = session.plan.temp_node->node.name};
+  playbook::make_access_only(step);
+  const cluster::Baseline before;
+  actions::Context context{.plan = session.plan,
+                           .step = step,
+                           .before = before,
+                           .executors = session.executors,
+                           .poller = *session.poller,
+                           .clock = *session.clock,
+                           .stop = base::wait_context().stop,
+                           .run_id = {}};
+  return actions::find_action(action)->apply(context);
+}
+
+base::Result<void> remove_monitoring_proxy(Session& session) {
+  TRY(apply_to_temp_node(session, "remove-temp-node"));
+  return session.executors.at(session.plan.temp_node->node.name)->forget();
+}
+
+// Succeeds if at least one member responds through the proxy. The checks report the others.
+base::Result<void> start_monitoring_proxy(Session& session) {
+  constexpr auto kRouteTimeout = std::chrono::seconds(10);
+  TRY(apply_to_temp_node(session, "remove-temp-node"));  // a leftover node may use other ports
+  TRY(apply_to_temp_node(session, "add-temp-node"));
+
+  const auto& nodes = session.plan.nodes;
+  std::ptrdiff_t seen = 0;
+  const auto sees_all = [&] {
+    const auto now = session.poller->fetch(cluster::Freshness::health());
+    seen = std::ranges::count_if(nodes, [&](const plan::Node& node) {
+      const auto* sample = now.find(node.name);
+      return !node.monitor && sample && sample->varz;
+    });
+    return seen == std::ranges::count_if(nodes, [](const auto& node) { return !node.monitor; });
+  };
+  TRY(base::wait_until({"waiting for the temporary node's routes", kRouteTimeout}, sees_all));
+  if (seen > 0) return {};
+  return base::Error(
+      base::ErrorCode::refused,
+      "the servers are not accepting routes from the temporary node; check the server logs");
+}
+
+}  // namespace
+
+MonitoringProxy::~MonitoringProxy() {
+  if (!removes_node_) return;
+  const base::CleanupScope cleanup;
+  if (const auto removed = remove_monitoring_proxy(session_); !removed)
+    output::print_error("the temporary node will remain until it expires: " + removed.error().what);
+}
+
+int MonitoringProxy::open(bool is_confirmed) {
+  if (!needs_monitoring_proxy(session_)) return run::kSuccess;
+
+  const auto reason = name_unmonitored_members(session_.plan) + " no monitoring port.";
+  if (is_confirmed) {
+    output::print_error(reason + " Adding a temporary node for monitoring.");
+  } else if (const int exit_code =
+                 output::ask_to_confirm(reason + " Add a temporary node for monitoring?")) {
+    return exit_code;
+  }
+
+  if (!session_.complete_releases()) return run::kRefused;
+  removes_node_ = true;
+  const auto started = start_monitoring_proxy(session_);
+  if (started) return run::kSuccess;
+  if (const int exit_code = output::fail_if_interrupted(session_.settings.output)) return exit_code;
+  return output::fail(
+      session_.settings.output,
+      run::Reason::not_ready,
+      "cannot monitor the servers through the temporary node: " + started.error().what);
+}
+
+RunSummary MonitoringProxy::after(RunSummary run) {
+  if (plan::is_watched_through_temp_node(session_.plan) && !run.events.empty()) {
+    const bool belongs_to_another =
+        run.reason == run::Reason::locked || run.reason == run::Reason::superseded;
+    if (!belongs_to_another) removes_node_ = run::fold(run.events).phase == run::Phase::finished;
+  }
+  return run;
+}
+
+bool needs_monitoring_proxy(Session& session) {
+  if (!plan::is_watched_through_temp_node(session.plan)) return false;
+  const auto& name = session.plan.temp_node->node.name;
+  const auto now = session.poller->fetch(cluster::Freshness::health(name));
+  const auto* sample = now.find(name);
+  return sample == nullptr || !sample->varz;
+}
+
+std::string name_unmonitored_members(const plan::Plan& plan) {
+  constexpr std::size_t kMaxNames = 3;
+  std::vector<std::string> names;
+  for (const auto& node : plan.nodes) {
+    if (!node.monitor) names.push_back(node.name);
+  }
+  return base::first_few(names, kMaxNames) + (names.size() == 1 ? " has" : " have");
+}
+
+}  // namespace commands

@@ -1,0 +1,519 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/plan_source.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/printable.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "base/wait.h"
+#include "base/without_repeats.h"
+#include "cluster/offline_peers.h"
+#include "commands/acceptance.h"
+#include "commands/operations/operation.h"
+#include "discover/discover_cluster.h"
+#include "nats/url.h"
+#include "plan/codec.h"
+#include "plan/image_reference.h"
+#include "plan/plan_reader.h"
+#include "plan/plan_writer.h"
+#include "plan/temp_node.h"
+#include "platform/fact_cache.h"
+#include "platform/platform.h"
+#include "platform/required_tools.h"
+#include "release/binary_version.h"
+#include "release/complete_releases.h"
+#include "run/journal.h"
+#include "run/recovery_options.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace commands {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+const findings::Kind kClusterNotFound(
+    {.id = "cluster-not-found",
+     .severity = findings::Severity::error,
+     .why = "natsctl must discover all servers before it changes any of them.",
+     .explanation =
+         "Without a plan file, natsctl discovers the cluster from the hosts, containers, "
+         "StatefulSet or URLs that you specify. It must be able to reach each server and its "
+         "host.\n\nIf discovery cannot fully describe your cluster, write a plan with `natsctl "
+         "discover -o plan.yaml`, fill in the missing parts, and pass that file instead."});
+
+const findings::Kind kMemberDown(
+    {.id = "member-down",
+     .severity = findings::Severity::error,
+     .why = "natsctl must account for every server before it changes the cluster.",
+     .explanation =
+         "You specified this server's host or URL, or the other servers list it as a JetStream "
+         "peer. The server is not running, and natsctl found no systemd unit, container or Pod for "
+         "it.\n\nIf the server has left the cluster permanently, omit its host, and remove it from "
+         "JetStream with `natsctl repair --remove-peer NAME`."});
+
+std::string with_final_period(std::string text) {
+  return text.ends_with('.') ? text : text += '.';
+}
+
+// Prints an error as a usage error, or as one finding per line.
+LoadedPlan report_load_error(const Settings& settings,
+                             const findings::Kind& kind,
+                             const base::Error& error) {
+  if (const int exit_code = output::fail_if_interrupted(settings.output))
+    return {.exit_code = exit_code};
+  if (error.code == base::ErrorCode::invalid)
+    return {.exit_code = output::fail(error, run::kUsageError)};
+  findings::Findings found;
+  for (const auto& line : base::split(error.what, '\n'))
+    found.push_back(kind.at({}, with_final_period(line)));
+  return {.exit_code = print_verdict(settings, found, {})};
+}
+
+void override_auth(plan::Auth& auth, const plan::Auth& options) {
+  const bool has_credentials = !options.context.empty() || !options.user.empty() ||
+                               !options.creds.empty() || !options.nkey.empty();
+  if (has_credentials) {
+    auto tls = auth;
+    auth = options;
+    auth.ca = tls.ca;
+    auth.cert = tls.cert;
+    auth.key = tls.key;
+    auth.tls_name = tls.tls_name;
+  }
+  if (!options.tls_name.empty()) auth.tls_name = options.tls_name;
+  if (!options.ca.empty()) auth.ca = options.ca;
+  if (!options.cert.empty()) auth.cert = options.cert;
+  if (!options.key.empty()) auth.key = options.key;
+}
+
+bool url_has_credentials(const std::string& location) {
+  const auto url = nats::Url::parse(location);
+  return url && url->has_user;
+}
+
+base::Error invalid_usage(std::string what) {
+  return {base::ErrorCode::invalid, std::move(what)};
+}
+
+base::Result<std::string> version_named_by(const PlanSource& source,
+                                           const release::DownloadOptions& download) {
+  if (!source.to.empty()) {
+    auto version = release::resolve_version(source.to, download);
+    return version ? version : std::move(version).error().in("--to");
+  }
+  if (!source.binary.empty()) {
+    const auto version = release::version_of(fs::absolute(source.binary), download.sha256);
+    if (version) return *version;
+    if (version.error().code == base::ErrorCode::refused)
+      return invalid_usage("--binary: " + version.error().what +
+                           "; if the binary is a different release, specify its version with --to");
+    return invalid_usage(
+        fmt::format("--binary: {}; if the binary is built for a different architecture, specify "
+                    "its version with --to",
+                    version.error().what));
+  }
+  if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
+  return invalid_usage(fmt::format(
+      "--image {}: the tag is not a full version; specify the version with --to", source.image));
+}
+
+// Returns `release` with the command-line overrides applied.
+base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Release release) {
+  auto download = download_options();
+  download.mirror = release.mirror;
+  download.sha256 = release.sha256;
+  if (source.names_release()) {
+    const auto version = TRY(version_named_by(source, download));
+    if (source.to.empty() && !release.version.empty() && version != release.version) {
+      return invalid_usage(fmt::format(
+          "{0} is version {1}, but the plan specifies {2}; update the plan, or pass --to {1}",
+          source.binary.empty() ? "--image" : "--binary",
+          version,
+          release.version));
+    }
+    const bool has_files = !source.binary.empty() || !source.image.empty();
+    if (version != release.version || has_files) {
+      release = {.version = version,
+                 .binary = source.binary.empty() ? fs::path() : fs::absolute(source.binary),
+                 .sha256 = version == release.version ? release.sha256 : "",
+                 .image = source.image,
+                 .mirror = download.mirror};
+    }
+  }
+
+  if (source.via.empty()) return release;
+  release.via.emplace();
+  if (source.via == std::vector<std::string>{"none"}) return release;
+  for (const auto& name : source.via) {
+    auto version = release::resolve_version(name, download);
+    if (!version) return std::move(version).error().in("--via");
+    release.via->push_back(*version);
+  }
+  return release;
+}
+
+bool has_kubernetes_options(const platform::Search& search) {
+  const auto& access = search.kubernetes;
+  return !access.name_space.empty() || !access.context.empty() || !access.kubeconfig.empty();
+}
+
+LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  const auto& file = source.locations.front();
+  const auto& search = source.search;
+  if (!platform::is_empty(search) || search.sudo || search.podman || !search.ssh_config.empty() ||
+      !search.socket.empty() || has_kubernetes_options(search)) {
+    output::print_error(file +
+                        " already lists the servers and how to access them; pass either a plan "
+                        "file or discovery options");
+    return {.exit_code = run::kUsageError};
+  }
+
+  base::Problems problems;
+  // The plan's own binary is not needed if the options replace it.
+  const bool checks_files = files == NamedFiles::checked && !source.names_release();
+  std::optional<plan::Plan> plan;
+  if (!checks_files) {
+    if (const auto text = base::read_file(file)) plan = plan::parse_plan(file, *text, problems);
+  }
+  // This also reports a file that cannot be read.
+  if (!plan && problems.empty()) plan = plan::read_plan(file, problems);
+  print_problems(problems);
+  if (!plan || !has_known_ids(plan->policy.accept, file + ": policy.accept"))
+    return {.exit_code = run::kUsageError};
+
+  auto release = release_named_by(source, plan->release);
+  if (!release) return report_load_error(settings, release::kReleaseUnavailable, release.error());
+  plan->release = *std::move(release);
+  if (!plan->temp_node) plan::place_temp_node(*plan);
+  return {.plan = std::move(plan)};
+}
+
+// Moves the plan, with the directories of its local nodes, into a subdirectory that is the same
+// whenever this cluster is discovered. Other clusters on this host may have nodes of the same names.
+void move_into_own_directory(plan::Plan& plan) {
+  int port = plan.nodes.front().client.port;
+  for (const auto& node : plan.nodes)
+    port = std::min(port, node.client.port);
+  auto name = fmt::format("{}-{}", plan.cluster.empty() ? "cluster" : plan.cluster, port);
+  std::ranges::replace_if(
+      name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '-');
+
+  const auto parent = plan.file.parent_path();
+  const auto move = [&](fs::path& path) {
+    const auto inside = path.lexically_relative(parent);
+    if (!inside.empty() && *inside.begin() == "state") path = parent / name / inside;
+  };
+  for (auto& node : plan.nodes)
+    move(node.executor.dir);
+  if (plan.temp_node) move(plan.temp_node->node.executor.dir);
+  plan.file = parent / name / plan.file.filename();
+}
+
+// Reads a discovered plan from its text, so that it passes the same validation as a file.
+LoadedPlan validate_discovered_plan(const Settings& settings, LoadedPlan loaded) {
+  const auto& discovered = *loaded.plan;
+  findings::Findings found;
+  for (const auto& node : discovered.nodes) {
+    if (plan::is_node_name(node.name)) continue;
+    found.push_back(kClusterNotFound.at(
+        {},
+        fmt::format("natsctl cannot use the server name {}.", base::quoted(node.name)),
+        "Set a server_name that contains only letters, digits and _.:- and begins with a letter or "
+        "a digit."));
+  }
+  if (!found.empty()) return {.exit_code = print_verdict(settings, found, {})};
+
+  base::Problems problems;
+  auto plan = plan::parse_plan(discovered.file, plan::write_plan(discovered), problems);
+  if (plan) {
+    for (auto& node : plan->nodes)
+      node.line = 0;
+    loaded.plan = std::move(plan);
+    return loaded;
+  }
+
+  for (const auto& problem : problems) {
+    found.push_back(kClusterNotFound.at(
+        {},
+        with_final_period("The plan is incomplete: " + problem.what),
+        "Write a plan with `natsctl discover`, and fill in the missing parts."));
+  }
+  return {.exit_code = print_verdict(settings, found, {})};
+}
+
+int report_missing_release(const PlanSource& source) {
+  const auto version = std::ranges::find_if(source.locations, [](const std::string& word) {
+    return word == "latest" || (word.starts_with("2.") && std::ranges::count(word, '.') <= 2);
+  });
+  const bool is_given = version != source.locations.end();
+  output::print_error(fmt::format(
+      "{}, for example:\n  natsctl upgrade --to {} {}",
+      is_given ? "the version must be passed with --to"
+               : "no target version given; use --to, or release.version in a plan",
+      is_given ? *version : "latest",
+      source.is_file() ? base::shell_word(source.locations.front()) : "http://127.0.0.1:8222"));
+  return run::kUsageError;
+}
+
+int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
+  std::vector<std::string> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(node.name);
+  for (const auto& name : only) {
+    if (plan.is_member(name)) continue;
+    const auto what = fmt::format(
+        "--only: unknown server {}; the servers are {}", name, base::join(members, ", "));
+    return output::fail(invalid_usage(what), run::kUsageError);
+  }
+  plan.only = only;
+  return run::kSuccess;
+}
+
+// Points out an unfinished run, which may have stopped a server or left its temporary node running.
+void mention_unfinished_run(const Settings& settings) {
+  const auto store = settings.store();
+  const auto latest = store.find({});
+  const auto events = latest ? run::load_journal(store.journal_of(*latest)) : latest.error();
+  if (!events || events->empty() || store.holder()) return;
+  if (run::fold(*events).phase == run::Phase::finished) return;
+  output::print_error("The last run is not finished. To continue it:\n  " +
+                      run::command_line(settings.state_dir_option(), {"resume", *latest}));
+}
+
+}  // namespace
+
+bool PlanSource::is_file() const {
+  if (locations.size() != 1) return false;
+  const auto& word = locations.front();
+  std::error_code failure;
+  if (fs::exists(word, failure)) return true;
+  if (word.find(':') != std::string::npos) return false;
+  return word.find('/') != std::string::npos || word.ends_with(".yaml") || word.ends_with(".yml");
+}
+
+namespace {
+
+// Returns what is wrong with the options that say where the servers are, or an empty string.
+std::string find_location_error(const Settings& settings, const PlanSource& source) {
+  if (source.locations.empty() && platform::is_empty(source.search) &&
+      settings.auth.context.empty() && settings.system.context.empty()) {
+    return "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
+           "--compose, --container, --statefulset or --context";
+  }
+  if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
+    return "--namespace, --kube-context and --kubeconfig require --statefulset";
+  // A run's arguments appear in its journal and its summary (I21).
+  if (std::ranges::any_of(source.locations, url_has_credentials)) {
+    return "a URL must not contain credentials, which other local users could see.\nUse --user "
+           "with "
+           "$NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.";
+  }
+  return {};
+}
+
+LoadedPlan discover_servers(const Settings& settings,
+                            const PlanSource& source,
+                            const fs::path& file) {
+  if (const auto error = find_location_error(settings, source); !error.empty()) {
+    output::print_error(error);
+    return {.exit_code = run::kUsageError};
+  }
+  if (const auto found = platform::check_required_tools(source.search); !found)
+    return {.exit_code = output::fail(found.error(), run::kUsageError)};
+  const auto release = release_named_by(source, {});
+  if (!release) return report_load_error(settings, release::kReleaseUnavailable, release.error());
+
+  const base::ProgressScope progress(base::without_repeats(output::print_error));
+  const platform::FactCacheScope cached_facts;
+  auto discovered = discover::discover_cluster({.urls = source.locations,
+                                                .search = source.search,
+                                                .auth = settings.auth,
+                                                .system_auth = settings.system,
+                                                .file = file,
+                                                .version = release->version,
+                                                .binary = release->binary,
+                                                .image = release->image,
+                                                .purpose = source.purpose,
+                                                .leaving = source.replacement.leaving});
+  if (!discovered) {
+    auto refused = report_load_error(settings, kClusterNotFound, discovered.error());
+    if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);
+    return refused;
+  }
+  if (const int exit_code = output::fail_if_interrupted(settings.output))
+    return {.exit_code = exit_code};
+
+  for (const auto& note : discovered->notes)
+    output::print_error(note);
+  const auto departing = operation_for(source.playbook).departing(source);
+  // A repair must name all missing servers at once.
+  auto missing = discovered->down;
+  std::erase_if(missing, [&](const auto& name) { return discovered->plan.is_member(name); });
+  findings::Findings unplanned;
+  for (const auto& name : missing) {
+    const auto is_this_server = [&](const auto& peer) { return cluster::is_same_peer(peer, name); };
+    if (std::ranges::none_of(departing, is_this_server))
+      unplanned.push_back(
+          kMemberDown.at(name,
+                         "This server is down.",
+                         platform::missing_server_remedy(discovered->plan) +
+                             " If it is permanently gone, use natsctl repair --remove-peer " +
+                             base::join(missing, ",") + "."));
+  }
+  if (!unplanned.empty() && source.purpose == discover::Purpose::change)
+    return {.exit_code = print_verdict(settings, unplanned, {})};
+
+  discovered->plan.release.via = release->via;
+  // Omit the running binary from a saved plan, because it would conflict with the version that the
+  // operator enters. Keep it for unmonitored servers, which natsctl cannot check without a binary.
+  if (source.purpose == discover::Purpose::draft &&
+      !plan::is_watched_through_temp_node(discovered->plan))
+    discovered->plan.release.binary = release->binary;
+  return {.plan = std::move(discovered->plan),
+          .comments = std::move(discovered->comments),
+          .down = std::move(discovered->down),
+          .is_discovered = true};
+}
+
+// Discovers a plan for `file`, or without one, a validated plan in the state directory.
+LoadedPlan discover_into(const Settings& settings, const PlanSource& source, const fs::path& file) {
+  if (!file.empty()) return discover_servers(settings, source, file);
+  auto loaded = discover_servers(settings, source, settings.state_dir / "clusters/plan.yaml");
+  if (loaded.plan) move_into_own_directory(*loaded.plan);
+  return loaded;
+}
+
+// Returns `source` with the options that are equivalent to the `discover` key.
+PlanSource with_location(PlanSource source, const plan::Discovery& where) {
+  source.locations = where.urls;
+  source.search = {.hosts = where.hosts,
+                   .ssh_config = where.ssh_config,
+                   .sudo = where.sudo,
+                   .containers = where.containers,
+                   .project = where.project,
+                   .podman = where.podman,
+                   .socket = where.socket,
+                   .stateful_set = where.stateful_set,
+                   .kubernetes = {.name_space = where.name_space,
+                                  .context = where.kube_context,
+                                  .kubeconfig = where.kubeconfig}};
+  return source;
+}
+
+// Discovers the nodes of a short plan, whose other keys have been read into `partial`.
+LoadedPlan complete_short_plan(const Settings& settings,
+                               const PlanSource& source,
+                               plan::Plan partial,
+                               const fs::path& file) {
+  const auto& name = source.locations.front();
+  const auto text = base::read_or_empty(name);
+  override_credentials(partial, settings);
+  auto with_credentials = settings;
+  with_credentials.auth = partial.auth;
+  with_credentials.system = partial.system_auth.value_or(plan::Auth());
+
+  auto located =
+      with_location(source, plan::parse_discovery(name, text).value_or(plan::Discovery()));
+  located.to = partial.release.version;
+  located.binary = partial.release.binary;
+  located.image = partial.release.image;
+  located.via.clear();
+  auto loaded = source.recorded ? LoadedPlan{.plan = source.recorded, .is_discovered = true}
+                                : discover_into(with_credentials, located, file);
+  if (loaded.plan && file.empty()) loaded = validate_discovered_plan(settings, std::move(loaded));
+  if (!loaded.plan) return loaded;
+
+  auto release = partial.release.version.empty() ? loaded.plan->release : partial.release;
+  release.mirror = partial.release.mirror;
+  release.via = partial.release.via;
+  loaded.plan->auth = {};
+  base::Problems problems;
+  loaded.plan = plan::complete_plan(name, text, *loaded.plan, problems);
+  print_problems(problems);
+  if (!loaded.plan) return {.exit_code = run::kUsageError};
+  override_credentials(*loaded.plan, settings);
+  loaded.plan->release = std::move(release);
+  if (!file.empty()) loaded.plan->file = file;
+  return loaded;
+}
+
+}  // namespace
+
+LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, const fs::path& file) {
+  if (!source.is_file()) return discover_servers(settings, source, file);
+  auto loaded = read_plan_file(settings, source, NamedFiles::checked);
+  if (!loaded.plan) return loaded;
+  if (loaded.plan->nodes.empty()) return complete_short_plan(settings, source, *loaded.plan, file);
+  output::print_error(source.locations.front() + " already lists the servers");
+  return {.exit_code = run::kUsageError};
+}
+
+namespace {
+
+LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  const bool is_file = source.is_file();
+  auto loaded = is_file ? read_plan_file(settings, source, files) : LoadedPlan();
+  if (is_file && !loaded.plan) return loaded;
+  const bool has_target = is_file ? !loaded.plan->release.version.empty() : source.names_release();
+  if (source.needs_release && !has_target) return {.exit_code = report_missing_release(source)};
+  if (!is_file) {
+    loaded = discover_into(settings, source, {});
+  } else if (loaded.plan->nodes.empty()) {
+    loaded = complete_short_plan(settings, source, *loaded.plan, {});
+  }
+  if (!loaded.plan) return loaded;
+
+  const auto uses_images = [](const plan::Node& node) {
+    return platform::traits_of(node.executor).uses_images;
+  };
+  if (!source.image.empty() && std::ranges::none_of(loaded.plan->nodes, uses_images)) {
+    output::print_error("--image: none of these servers runs in a container; use --to or --binary");
+    return {.exit_code = run::kUsageError};
+  }
+
+  if (auto streams = source.keep_online; !streams.empty()) {
+    if (streams == std::vector<std::string>{"all"}) streams = {"*"};
+    if (streams == std::vector<std::string>{"none"}) streams.clear();
+    loaded.plan->policy.jetstream.keep_online = std::move(streams);
+  }
+  const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
+  if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
+
+  auto& playbook = loaded.plan->policy.playbook;
+  if (!source.playbook.empty()) {
+    playbook = plan::resolve_playbook(source.playbook, fs::absolute("."));
+  } else if (!has_target) {
+    loaded.has_target = std::exchange(playbook, playbook::kRestart) == playbook::kRestart;
+  }
+  return is_file ? loaded : validate_discovered_plan(settings, std::move(loaded));
+}
+
+}  // namespace
+
+LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  if (source.of_run) return {.plan = source.of_run};
+  auto loaded = load_whole_plan(settings, source, files);
+  const int exit_code = loaded.plan ? select_members(*loaded.plan, source.only) : run::kSuccess;
+  return exit_code == run::kSuccess ? loaded : LoadedPlan{.exit_code = exit_code};
+}
+
+void override_credentials(plan::Plan& plan, const Settings& settings) {
+  override_auth(plan.auth, settings.auth);
+  if (settings.system.empty()) return;
+  if (!plan.system_auth) plan.system_auth.emplace();
+  override_auth(*plan.system_auth, settings.system);
+}
+
+void print_problems(const base::Problems& problems) {
+  for (const auto& problem : problems)
+    std::fprintf(output::console().errors(), "%s\n", base::printable(problem.text()).c_str());
+}
+
+}  // namespace commands

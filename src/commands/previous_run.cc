@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/previous_run.h"
+
+#include "commands/execute_run.h"
+#include "run/journal.h"
+#include "run/next_steps.h"
+
+#include <algorithm>
+
+namespace commands {
+
+namespace {
+
+bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
+  return std::ranges::any_of(one.nodes, [&](const plan::Node& node) {
+    const auto* same = other.find(node.name);
+    return same != nullptr && same->client == node.client;
+  });
+}
+
+}  // namespace
+
+bool has_taken_effect(const run::RunState& state) {
+  return run::changed_the_cluster(state) || state.succeeded();
+}
+
+std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan) {
+  const auto runs = store.runs();
+  if (runs.empty() || store.holder()) return {};
+  for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
+    const auto events = run::load_journal(store.journal_of(*id));
+    if (!events) continue;  // a run with an unreadable journal cannot be resumed
+    auto state = run::fold(*events);
+    if (state.command != "upgrade" || state.paused_run || !has_taken_effect(state)) continue;
+    const auto previous = load_plan_of_run(store, state);
+    if (previous && !share_a_server(plan, *previous)) continue;
+    return state;
+  }
+  return {};
+}
+
+base::Result<void> abandon_run(const Session& session,
+                               const std::string& run,
+                               const std::string& successor) {
+  const auto store = session.settings.store();
+  const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
+  auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
+  TRY(journal.append({.text = "taken over by run " + successor,
+                      .data = run::RunFinished{{.reason = run::Reason::superseded}}}));
+  return {};
+}
+
+}  // namespace commands

@@ -1,0 +1,575 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/review.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "base/wait.h"
+#include "base/without_repeats.h"
+#include "checks/check_table.h"
+#include "checks/gate_preview.h"
+#include "checks/jetstream_checks.h"
+#include "checks/version_facts.h"
+#include "cluster/replication.h"
+#include "cluster/restart_risks.h"
+#include "cluster/snapshot_summary.h"
+#include "commands/monitoring_proxy.h"
+#include "commands/operations/operation.h"
+#include "commands/operations/recovery_restart.h"
+#include "commands/release_advice.h"
+#include "commands/unfinished_run.h"
+#include "config/authentication_cost.h"
+#include "config/read_config.h"
+#include "config/temp_node_config.h"
+#include "gates/unhealthy_assets.h"
+#include "output/findings_text.h"
+#include "output/overview.h"
+#include "plan/temp_node.h"
+#include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
+#include "playbook/drain_policy.h"
+#include "playbook/outage.h"
+#include "playbook/render.h"
+#include "playbook/repair.h"
+#include "playbook/temp_node_choice.h"
+#include "release/complete_releases.h"
+#include "rules/rule_reader.h"
+#include "run/recovery_options.h"
+
+#include <algorithm>
+#include <functional>
+#include <mutex>
+#include <set>
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace commands {
+
+const findings::Kind kNoTempNode(
+    {.id = "no-temp-node",
+     .severity = findings::Severity::note,
+     .why = "The run continues without the temporary node, and any resulting risks are reported "
+            "separately.",
+     .explanation = "natsctl uses the temporary node to access all accounts and, in a small "
+                    "cluster, to serve clients while a server restarts. If the node cannot be "
+                    "started, natsctl continues without it, unless the plan sets `temp_node: { "
+                    "use: always }` or the node is needed to monitor the servers."});
+
+namespace {
+
+using output::ids_with;
+
+// Time between two samples. A message missing from a replica only in the first sample is still
+// being replicated; a message missing in both is reported.
+constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
+
+constexpr std::size_t kMaxNamedSubjects = 3;
+
+const findings::Kind kNotMonitored(
+    {.id = "not-monitored",
+     .severity = findings::Severity::note,
+     .why = "natsctl has not checked the cluster's health, clients or streams.",
+     .explanation =
+         "natsctl uses a temporary node to monitor servers that have no monitoring port. Read-only "
+         "commands do not start this node. `natsctl upgrade` offers to start it, completes the "
+         "checks, and removes the node again if you decline the upgrade."});
+
+// Returns the value of --accept for these risks. It names their subjects unless there are many.
+std::string value_that_accepts(const findings::Findings& risks,
+                               const std::vector<std::string>& ids) {
+  std::vector<std::string> entries;
+  for (const auto& id : ids) {
+    for (const auto& risk : findings::with_id(risks, id))
+      entries.push_back(findings::entry_for(risk));
+  }
+  return findings::value_that_accepts(entries, kMaxNamedSubjects);
+}
+
+// Formats the findings, with a footer on hidden notes and how to get details.
+std::string findings_section(const Settings& settings,
+                             const findings::Findings& found,
+                             const findings::Acceptances& accepted) {
+  const auto terminal = settings.terminal();
+  auto text = output::findings_text(found, accepted, terminal);
+  if (!findings::with_id(findings::blocking(found, accepted), cluster::kStreamDamaged.id).empty())
+    text += repair_hint(settings);
+  if (!text.empty()) text += "\n";
+
+  std::vector<std::string> sentences;
+  const auto notes = ids_with(findings::Severity::note, found).size();
+  if (notes > 0 && !settings.verbose) {
+    sentences.push_back(fmt::format(
+        "{} (-v shows {}).", base::count_of(notes, "note"), notes == 1 ? "it" : "them"));
+  }
+  if (!text.empty()) sentences.emplace_back("Details: natsctl explain ID");
+  if (sentences.empty()) return text;
+  return text + terminal.paint(output::Color::dim, base::join(sentences, " ")) + "\n";
+}
+
+// Describes what must happen before the command can continue.
+std::string format_verdict(const findings::Findings& found,
+                           const findings::Findings& blocking,
+                           const Settings& settings) {
+  const auto terminal = settings.terminal();
+  if (const auto unseen = findings::with_id(found, kNotMonitored.id);
+      blocking.empty() && !unseen.empty()) {
+    return output::wrap(terminal.paint(output::Color::yellow, "preflight incomplete:") + " " +
+                            unseen.front().what + " " + unseen.front().remedy,
+                        terminal.width);
+  }
+  if (blocking.empty()) return terminal.paint(output::Color::green, "preflight passed") + "\n";
+
+  const auto errors = ids_with(findings::Severity::error, blocking);
+  const auto risks = ids_with(findings::Severity::risk, blocking);
+  if (!errors.empty()) {
+    return terminal.paint(output::Color::red,
+                          fmt::format("Resolve {}, and run this command again.",
+                                      base::count_of(errors.size(), "error"))) +
+           "\n";
+  }
+
+  auto arguments = settings.arguments;
+  arguments.insert(arguments.end(), {"--accept", value_that_accepts(blocking, risks)});
+  return fmt::format("Resolve {}, or accept {} with:\n  {}\n",
+                     base::count_of(risks.size(), "risk"),
+                     risks.size() == 1 ? "it" : "them",
+                     run::command_line(settings.state_dir_option(), arguments));
+}
+
+// Polls at least twice, and waits out leader elections and missed polls, which also occur in a
+// healthy cluster. Does not wait for a server that has never responded, or has disabled
+// JetStream.
+cluster::Snapshot poll_between_elections(const Session& session) {
+  constexpr auto kMaxElectionTime = std::chrono::seconds(10);
+  std::set<std::string> seen;
+  cluster::Snapshot now;
+  const auto poll = [&] {
+    now = session.poller->fetch();
+    for (const auto& [node, sample] : now.nodes) {
+      if (sample.varz) seen.insert(node);
+      if (sample.refused) seen.erase(node);
+    }
+  };
+
+  poll();
+  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
+  const auto is_cluster_stable = [&] {
+    poll();
+    const auto was_seen = [&](const plan::Node& node) { return seen.contains(node.name); };
+    const auto is_off = [&](const plan::Node& node) {
+      return cluster::diagnose(now, node.name).health == cluster::Health::jetstream_disabled;
+    };
+    return !std::ranges::all_of(session.plan.nodes, was_seen) ||
+           std::ranges::any_of(session.plan.nodes, is_off) ||
+           checks::preview_gate(
+               {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
+               .empty();
+  };
+
+  const base::ProgressScope progress(base::without_repeats(output::print_error));
+  // However the wait ends, the checks report what the last poll shows.
+  static_cast<void>(
+      base::wait_until({"waiting for a leader to be elected or a busy server to respond",
+                        kMaxElectionTime,
+                        kTimeBetweenSamples},
+                       is_cluster_stable));
+  return now;
+}
+
+ReleasePath choose_release_path(const Session& session,
+                                const playbook::Playbook& playbook,
+                                const cluster::Snapshot& now) {
+  const auto& plan = session.plan;
+  if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
+  const auto facts = checks::version_facts(plan, now, config::read_server_configs(plan));
+  return choose_path(plan, facts, [&](const plan::Release& release) {
+    return checks::check_release_on_path(
+        with_release(plan, release), {session.executors, *session.poller}, download_options());
+  });
+}
+
+// Adds the findings of the later hops. If a release is unavailable, drops the compatibility rule
+// findings, which would distract from that error.
+void add_findings_of_path(Review& review) {
+  auto& found = review.findings;
+  for (const auto& finding : review.path.findings) {
+    if (!base::contains(found, finding)) found.push_back(finding);
+  }
+  if (findings::with_id(found, release::kReleaseUnavailable.id).empty()) return;
+  std::erase_if(found, [](const auto& finding) {
+    return rules::built_in_rules().find(finding.id) != nullptr;
+  });
+}
+
+// Checks the hosts, the configs and the release, which needs no monitoring.
+int review_unmonitored(Session& session) {
+  auto found = checks::check_release_on_path(
+      session.plan, {session.executors, *session.poller}, download_options());
+  found.push_back(kNotMonitored.at(
+      {},
+      name_unmonitored_members(session.plan) +
+          " no monitoring port, so natsctl cannot check health, clients or streams.",
+      "`natsctl upgrade` offers to check the servers through a temporary node before it changes "
+      "anything."));
+  if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
+  return print_verdict(session.settings, found, session.plan.policy.accept);
+}
+
+// Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod
+// template has not changed since.
+void mark_up_to_date_pods(const Session& session, plan::ClusterView& view) {
+  for (auto& [name, node] : view.nodes) {
+    if (!node.has_template || !session.plan.is_member(name)) continue;
+    const auto facts = session.executors.at(name)->facts();
+    if (!facts) continue;
+    node.machine = facts->machine;
+    if (facts->is_outdated) {
+      view.left_over.restarted.erase(name);
+    } else if (session.source.only_outdated) {
+      view.left_over.restarted.insert(name);
+    }
+  }
+}
+
+// Returns the streams and consumers that fit into the scaling budget, or nullopt if all do.
+std::optional<std::vector<std::string>> select_within_budget(const Review& review,
+                                                             const plan::ShortOutages& outages) {
+  cluster::ReplicationContext context{.short_outages = outages};
+  if (review.predecessor) {
+    for (const auto& [key, original] : review.predecessor->scaled)
+      context.scaled.insert(key);
+  }
+  const auto candidates = cluster::replication_candidates(review.plan, review.now, {}, context);
+  if (!cluster::exceeds_budget(candidates)) return std::nullopt;
+  return cluster::total_of(candidates).names;
+}
+
+// Returns the members whose R1 and R2 streams need no additional replicas.
+plan::ShortOutages find_short_outages(const Review& review,
+                                      const Session& session,
+                                      const playbook::Playbook& playbook,
+                                      const plan::ClusterView& view) {
+  if (session.is_for_runbook) return {};
+  const auto& plan = review.plan;
+  const auto steps = playbook::make_preview(plan, playbook, view).steps;
+  auto outages = playbook::find_short_outages(plan, steps, view);
+  if (outages.empty()) return outages;
+
+  std::vector<const plan::Node*> nodes;
+  for (const auto& [name, outage] : outages)
+    nodes.push_back(plan.find(name));
+  const auto configs = config::read_server_configs(nodes, playbook::file_source_of(steps));
+  std::mutex mutex;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const auto& config = configs.at(node.name);
+    const auto host = session.executors.at(node.name)->facts();
+    if (config && host && !checks::restarts_without_store(node, review.now, *config, *host)) return;
+    const std::lock_guard lock(mutex);
+    outages.erase(node.name);
+  });
+  return outages;
+}
+
+// Selects the streams to scale, compiles the steps, gets the releases that they need, and checks all
+// of that.
+void check_steps(Review& review,
+                 const Session& session,
+                 const playbook::Playbook& playbook,
+                 plan::ClusterView view) {
+  using release::ReleaseFor;
+  auto outages = find_short_outages(review, session, playbook, view);
+  const auto within_budget = select_within_budget(review, outages);
+  // The checks cannot see how much of the budget an unfinished run has used.
+  auto& keep_online = review.plan.policy.jetstream.keep_online;
+  if (within_budget && review.predecessor && !review.predecessor->scaled.empty())
+    keep_online = within_budget;
+  cluster::allow_short_outages(view, std::move(outages), review.plan, review.now);
+
+  review.preview = playbook::make_preview(review.plan, playbook, view);
+  const auto& steps = review.preview.steps;
+  const auto who =
+      playbook::operation_of(steps).is_rolling ? ReleaseFor::all : ReleaseFor::temp_node;
+  review.findings = release::complete_releases(
+      review.plan, review.now, session.executors, download_options(), who);
+  findings::append(review.findings,
+                   checks::check_before_run(
+                       review.plan, steps, review.now, {session.executors, *session.poller}));
+
+  keep_online = session.plan.policy.jetstream.keep_online;
+  review.kept_online =
+      within_budget ? std::optional(review.subjects_of(checks::kStreamCopied)) : std::nullopt;
+}
+
+// The temporary node is best effort (I29). If an error goes away without the node, the node is
+// omitted.
+void omit_temp_node_that_cannot_run(Review& review,
+                                    const Session& session,
+                                    const playbook::Playbook& playbook,
+                                    const plan::ClusterView& view) {
+  const auto temp = review.plan.temp_node;
+  if (!temp || temp->use != plan::TempNode::Use::automatic ||
+      playbook::runs_temp_node(review.plan, view) ||
+      plan::is_watched_through_temp_node(review.plan))
+    return;
+
+  auto errors = review.findings;
+  std::erase_if(errors, [&](const findings::Finding& finding) {
+    return finding.severity != findings::Severity::error || review.plan.is_member(finding.subject);
+  });
+  if (errors.empty()) return;
+
+  auto without = review;
+  without.plan.temp_node->use = plan::TempNode::Use::never;
+  check_steps(without, session, playbook, view);
+  std::erase_if(errors, [&](const auto& error) { return base::contains(without.findings, error); });
+  const bool has_new_error = std::ranges::any_of(without.findings, [&](const auto& finding) {
+    return finding.severity == findings::Severity::error &&
+           !base::contains(review.findings, finding);
+  });
+  if (errors.empty() || has_new_error) return;
+
+  session.poller->remove(temp->node.name);
+  review = std::move(without);
+  review.preview.steps.temp_node = temp->node.name + " is not used because it cannot be started";
+  for (const auto& error : errors)
+    review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
+}
+
+// This function and the following ones return 0 to continue, or an exit code.
+int show_rehearsal(const Settings& settings, const RehearsalResult& result) {
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (settings.output == output::Output::text)
+    output::print(output::wrap(result.text, settings.terminal().width));
+  return run::kSuccess;
+}
+
+int require_rehearsal(const Settings& settings, const RehearsalResult& result) {
+  if (const int exit_code = show_rehearsal(settings, result)) return exit_code;
+  if (result.reason == run::Reason::succeeded) return run::kSuccess;
+  const bool is_shown = settings.output == output::Output::text;
+  return output::fail(
+      settings.output, result.reason, is_shown ? "nothing was changed" : result.text);
+}
+
+int ask_question(const Settings& settings, const Confirmation& confirmation, std::size_t risks) {
+  const auto action =
+      confirmation.action + (risks == 0 ? "" : " and accept " + base::count_of(risks, "risk"));
+  const auto& time = confirmation.time_of_rehearsal;
+  if (!time || settings.output != output::Output::text || !output::can_ask())
+    return output::ask_to_confirm(action + "?");
+  output::print_line("Enter r to rehearse on a local copy first, which takes about " +
+                     playbook::format_estimate(*time) + ".");
+  return output::ask_to_confirm(action + "?", [&](std::string& question) {
+    const auto result = confirmation.rehearse();
+    const bool has_failed = result.reason == run::Reason::rehearsal_failed;
+    question = action + (has_failed ? ", even though the rehearsal failed?" : "?");
+    return show_rehearsal(settings, result);
+  });
+}
+
+// Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
+int with_review(const Settings& settings,
+                const PlanSource& source,
+                const std::function<int(const Review&)>& finish) {
+  announce_review(settings);
+  const auto [session, failure] = open_session(settings, source);
+  if (!session) return failure;
+  const auto playbook = load_playbook(*session);
+  if (!playbook) return run::kUsageError;
+  if (needs_monitoring_proxy(*session)) return review_unmonitored(*session);
+  const auto unfinished = read_unfinished_run(*session);
+  const auto recovery_restart =
+      unfinished.obstacle.empty() ? review_recovery_restart(*session, *playbook) : std::nullopt;
+  const auto review =
+      recovery_restart ? *recovery_restart : review_cluster(*session, *playbook, unfinished);
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (const int exit_code = verify_names(*session, review)) return exit_code;
+  if (settings.output == output::Output::text)
+    output::print(operation_for(review).overview(*session, review) + "\n");
+  return finish(review);
+}
+
+}  // namespace
+
+void announce_review(const Settings& settings) {
+  if (settings.output == output::Output::text &&
+      ::isatty(::fileno(output::console().errors())) == 1)
+    output::print_error("checking the cluster (read-only)");
+}
+
+std::string repair_hint(const Settings& settings) {
+  const auto arguments = run::arguments_of_repair(settings.arguments);
+  if (arguments.empty()) return {};
+  return "\nTo repair:\n  " + run::command_line(settings.state_dir_option(), arguments) + "\n";
+}
+
+std::vector<std::string> Review::subjects_of(const findings::Kind& kind) const {
+  std::vector<std::string> subjects;
+  for (const auto& finding : findings::with_id(findings, kind.id))
+    subjects.push_back(finding.subject);
+  return subjects;
+}
+
+bool Review::has_error() const {
+  return !ids_with(findings::Severity::error, findings).empty();
+}
+
+Review review_cluster(const Session& session,
+                      const playbook::Playbook& playbook,
+                      const run::Leases::Status& unfinished) {
+  const auto now = poll_between_elections(session);
+  platform::invalidate_cached_facts();
+  const platform::FactCacheScope cached_facts;
+  const auto path = choose_release_path(session, playbook, now);
+  const bool has_hops = path.releases.size() > 1;
+  const auto succession = decide_takeover(unfinished.record, playbook);
+
+  Review review{.plan = has_hops ? with_release(session.plan, path.releases.front()) : session.plan,
+                .playbook = playbook.name,
+                .now = has_hops ? poll_between_elections(session) : now,  // downloads take time
+                .path = path,
+                .predecessor = succession.taken_over,
+                .paused_run = succession.left_paused};
+
+  const auto& plan = review.plan;
+  auto view = cluster::observe(plan, review.now);
+  if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
+  if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
+    mark_up_to_date_pods(session, view);
+  if (!playbook::maintains(playbook))
+    view.left_over.restarted.insert(session.recovered.begin(), session.recovered.end());
+  operation_for(playbook.name).examine(session, review, view);
+  // This check queries every host, so run it only if the temporary node will take clients.
+  if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
+    view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
+  if (playbook::has_many_clients(cluster::total_clients(review.now)))
+    view.has_costly_authentication = config::has_costly_authentication(plan);
+
+  check_steps(review, session, playbook, view);
+  omit_temp_node_that_cannot_run(review, session, playbook, view);
+  add_findings_of_path(review);
+
+  // If another run is active, it may have caused these findings, and their remedies would disrupt
+  // it.
+  if (!unfinished.obstacle.empty()) review.findings.clear();
+  findings::append(review.findings, check_take_over(unfinished, plan, playbook));
+  return review;
+}
+
+namespace {
+
+// A mistyped pattern would let the intended stream go offline.
+base::Result<void> verify_keep_online(const Session& session, const Review& review) {
+  std::vector<std::string> unmatched;
+  for (const auto& pattern : session.source.keep_online) {
+    if (pattern == "all" || pattern == "none") continue;
+    const auto groups = cluster::shared_raft_groups(review.now);
+    const bool has_match = std::ranges::any_of(*groups, [&](const auto& entry) {
+      const auto& group = entry.second;
+      return plan::matches_asset({pattern}, group.account, group.stream, group.consumer);
+    });
+    if (!has_match) unmatched.push_back(pattern);
+  }
+  if (unmatched.empty()) return {};
+  return base::Error(base::ErrorCode::invalid,
+                     "--keep-online: no stream matches " + base::join(unmatched, ", ") +
+                         "; use STREAM, ACCOUNT/STREAM, ACCOUNT/*, all or none");
+}
+
+}  // namespace
+
+int verify_names(const Session& session, const Review& review) {
+  auto verified = operation_for(review).verify_names(session, review);
+  if (verified) verified = verify_keep_online(session, review);
+  if (verified) return run::kSuccess;
+  return output::fail(session.settings.output, run::Reason::usage_error, verified.error().what);
+}
+
+int print_verdict(const Settings& settings,
+                  const findings::Findings& found,
+                  const findings::Acceptances& accepted,
+                  const std::optional<rules::Advice>& advice) {
+  const auto blocking = findings::blocking(found, accepted);
+  const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
+  if (settings.output == output::Output::text) {
+    output::print(findings_section(settings, found, accepted) +
+                  format_verdict(found, blocking, settings) +
+                  (advice ? "\n" + advice_text(*advice, settings) : ""));
+  } else {
+    auto json = base::Json::object({{"reason", id_of(reason)},
+                                    {"exit_code", exit_code_of(reason)},
+                                    {"findings", output::findings_json(found, accepted)}});
+    if (advice) json.set("advice", advice_json(*advice));
+    output::print_line(settings.output == output::Output::json ? json.dump_pretty() : json.dump());
+  }
+  return exit_code_of(reason);
+}
+
+int confirm(Session& session, const Confirmation& confirmation) {
+  const auto& settings = session.settings;
+  const auto& found = confirmation.findings;
+  auto& accepted = session.plan.policy.accept;
+  const auto open = findings::blocking(found, accepted);
+  const bool is_text = settings.output == output::Output::text;
+  if (is_text) output::print(confirmation.overview + "\n");
+
+  // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
+  const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
+  if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
+    return print_verdict(settings, found, accepted);
+  if (is_text) output::print(findings_section(settings, found, accepted));
+
+  // Skip the rehearsal if the confirmation prompt would then fail for lack of a terminal.
+  if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
+      (confirmation.is_confirmed || output::can_ask())) {
+    if (const int exit_code = require_rehearsal(settings, confirmation.rehearse()))
+      return exit_code;
+  }
+  if (!confirmation.is_confirmed) {
+    if (const int exit_code =
+            ask_question(settings, confirmation, ids_with(findings::Severity::risk, open).size()))
+      return exit_code;
+  }
+
+  for (const auto& risk : open)
+    accepted.add(findings::entry_for(risk));
+  gates::tolerate_unhealthy_streams(accepted, found, session.poller->cached());
+  return run::kSuccess;
+}
+
+int check_plan(const Settings& settings, const PlanSource& source) {
+  return with_review(settings, source, [&](const Review& review) {
+    const auto& plan = review.plan;
+    const bool has_target = source.names_release() || !source.playbook.empty() ||
+                            !source.maintenance.empty() ||
+                            (source.is_file() && !output::other_releases(plan, review.now).empty());
+    return print_verdict(settings,
+                         review.findings,
+                         plan.policy.accept,
+                         has_target ? std::nullopt
+                                    : rules::advise(rules::built_in_rules(),
+                                                    checks::version_facts(plan, review.now, {})));
+  });
+}
+
+int show_plan(const Settings& settings, const PlanSource& source) {
+  return with_review(settings, source, [&](const Review& review) {
+    const auto& plan = review.plan;
+    if (settings.output == output::Output::text) {
+      if (!settings.verbose) {
+        output::print_line(fmt::format("{} (-v shows them)",
+                                       base::count_of(review.preview.steps.list.size(), "step")));
+      }
+      print_verdict(settings, review.findings, plan.policy.accept);
+    } else {
+      auto json = playbook::to_json(plan, review.preview);
+      json.set("path", versions_of(review.path));
+      json.set("findings", output::findings_json(review.findings, plan.policy.accept));
+      output::print_line(json.dump_pretty());
+    }
+    return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
+                                                                           : run::kRefused;
+  });
+}
+
+}  // namespace commands

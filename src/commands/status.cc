@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/status.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "cluster/damage.h"
+#include "cluster/diagnosis.h"
+#include "cluster/io/compare_streams.h"
+#include "cluster/io/inspect_server.h"
+#include "cluster/offline_peers.h"
+#include "cluster/server_status.h"
+#include "cluster/snapshot_summary.h"
+#include "commands/monitoring_proxy.h"
+#include "commands/review.h"
+#include "commands/session.h"
+#include "commands/unfinished_run.h"
+#include "output/cluster_table.h"
+#include "output/console.h"
+#include "output/findings_text.h"
+#include "output/jetstream_line.h"
+#include "output/line_printer.h"
+#include "output/overview.h"
+#include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
+#include "playbook/drain_policy.h"
+#include "playbook/render.h"
+#include "run/exit_code.h"
+#include "run/journal.h"
+#include "run/recovery_options.h"
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+
+namespace commands {
+
+namespace {
+
+// Marks the members known to be down. Monitoring alone cannot distinguish them from unreachable
+// ones.
+cluster::Snapshot with_down_members(const Session& session, cluster::Snapshot snapshot) {
+  for (const auto& name : session.found_down) {
+    if (auto& sample = snapshot.nodes[name]; !sample.varz) sample.refused = true;
+  }
+  return snapshot;
+}
+
+// Returns the members, the excluded servers that the plan describes, and the temporary node if it
+// is running.
+std::vector<std::string> shown_servers(const Session& session, const cluster::Snapshot& snapshot) {
+  auto servers = session.servers();
+  for (const auto& name : session.found_down) {
+    if (!base::contains(servers, name)) servers.push_back(name);
+  }
+  for (const auto& node : session.plan.excluded_nodes)
+    servers.push_back(node.name);
+  const auto& temp = session.plan.temp_node;
+  if (!temp) return servers;
+  const auto* sample = snapshot.find(temp->node.name);
+  if (sample == nullptr || !sample->varz) std::erase(servers, temp->node.name);
+  return servers;
+}
+
+output::Notes server_role_notes(const Session& session, const cluster::Snapshot& snapshot) {
+  output::Notes notes;
+  if (const auto& temp = session.plan.temp_node;
+      temp && base::contains(shown_servers(session, snapshot), temp->node.name))
+    notes[temp->node.name] = "temporary";
+  for (const auto& node : session.plan.excluded_nodes)
+    notes[node.name] = "excluded";
+  return notes;
+}
+
+output::Drains estimate_drain_times(const Session& session, const cluster::Snapshot& snapshot) {
+  output::Drains drains;
+  const auto& drain = session.plan.policy.drain;
+  const bool has_access = session.poller->system() != nullptr;
+  const bool is_large = playbook::has_many_clients(cluster::total_clients(snapshot));
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (!sample.varz) continue;
+    const auto& version = sample.varz->version;
+    const bool can_move = has_access && !sample.varz->connect_urls.empty();
+    // A drain by rate takes about as long as lame duck mode.
+    const bool in_batches = !is_large && playbook::can_drain_in_batches(drain, can_move, version);
+    const auto duration = playbook::drain_time(
+        drain,
+        in_batches ? playbook::DrainMethod::batches : playbook::DrainMethod::lame_duck_mode,
+        cluster::client_count(sample));
+    drains[node] = playbook::format_estimate(duration) + (in_batches ? " in batches" : "");
+  }
+  return drains;
+}
+
+cluster::Inspections inspect_members(const Session& session, const cluster::Snapshot& snapshot) {
+  std::vector<const plan::Node*> members;
+  for (const auto& node : session.plan.nodes)
+    members.push_back(&node);
+  platform::invalidate_cached_facts();
+  std::mutex mutex;
+  cluster::Inspections inspections;
+  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
+    auto inspection = cluster::inspect_server(node, snapshot, *session.executors.at(node.name));
+    const std::lock_guard guard(mutex);
+    inspections[node.name] = std::move(inspection);
+  });
+  return inspections;
+}
+
+// Limits the requests of `status --watch` to the hosts and the client ports.
+class RecentInspections {
+ public:
+  // Inspects the members again after a minute, or if a server has started or stopped responding.
+  const cluster::Inspections& update(const Session& session, const cluster::Snapshot& snapshot) {
+    std::vector<std::string> ids;
+    for (const auto& [node, sample] : snapshot.nodes)
+      ids.push_back(sample.varz ? sample.varz->server_id : sample.error);
+    if (ids != ids_ || session.clock->now() - taken_ >= std::chrono::minutes(1)) {
+      inspections_ = inspect_members(session, snapshot);
+      ids_ = std::move(ids);
+      taken_ = session.clock->now();
+    }
+    return inspections_;
+  }
+
+ private:
+  cluster::Inspections inspections_;
+  std::vector<std::string> ids_;
+  base::Time taken_;
+};
+
+bool all_healthy(const Session& session,
+                 const cluster::Snapshot& snapshot,
+                 const cluster::Inspections& inspections) {
+  const auto is_planned = [&](const auto& name) { return session.plan.is_member(name); };
+  return std::ranges::all_of(session.found_down, is_planned) &&
+         std::all_of(
+             session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
+               return cluster::diagnose(snapshot, node.name, inspections).is_healthy();
+             });
+}
+
+// Follows the live run of the state directory, if it is for the session's cluster.
+class LiveRun {
+ public:
+  explicit LiveRun(const Session& session) : session_(session) {}
+
+  // Returns what the run is waiting for, or an empty string if no run is waiting.
+  std::string describe_wait() {
+    const auto store = session_.settings.store();
+    const auto holder = store.holder();
+    if (!holder || holder->run.empty()) return {};
+    if (holder->run != state_.run) {
+      reader_.emplace(store.journal_of(holder->run));
+      state_ = {};
+    }
+
+    const auto events = reader_->read();
+    if (!events) return {};
+    for (const auto& event : *events) {
+      run::apply(state_, event);
+      if (!event.step.empty())
+        progress_ = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
+    }
+
+    auto wait = run::describe_wait(state_);
+    if (wait.empty() && state_.current) wait = progress_;
+    const auto& cluster = session_.plan.cluster;
+    if (wait.empty() || (!cluster.empty() && cluster != state_.cluster)) return {};
+    return "Run " + state_.run + " is waiting. " + wait;
+  }
+
+ private:
+  const Session& session_;
+  std::optional<run::JournalReader> reader_;
+  run::RunState state_;
+  std::string progress_;  // of the current step
+};
+
+// Describes what the active run is waiting for, or else what is wrong with the servers. The remedies
+// do not apply to a server that a run is restarting.
+std::string describe_problems(const std::string& wait,
+                              const std::vector<std::string>& servers,
+                              const cluster::Snapshot& now,
+                              const cluster::Inspections& inspections,
+                              int width) {
+  return wait.empty() ? output::diagnoses_text(servers, now, inspections, width)
+                      : output::wrap(wait, width);
+}
+
+// Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
+void add_silent_peers(Session& session, const cluster::Snapshot& now) {
+  for (const auto& peer : cluster::peers_outside_of(now)) {
+    const auto& name = peer.label();
+    if (peer.is_silent() && peer.peer.has_name() && !session.plan.find(name) &&
+        !base::contains(session.plan.excluded_servers, name) &&
+        !base::contains(session.found_down, name))
+      session.found_down.push_back(name);
+  }
+}
+
+// Modifies a copy of the session, because a peer marked as down may have reconnected by the next
+// call.
+int print_status(Session session, LiveRun& live_run) {
+  const auto now = session.poller->fetch();
+  add_silent_peers(session, now);
+  const auto snapshot = with_down_members(session, now);
+  const auto comparison = cluster::compare_streams(*session.poller);
+  const auto damage = cluster::to_findings({.damages = comparison.damages});
+  const auto servers = shown_servers(session, snapshot);
+  const auto drains = estimate_drain_times(session, snapshot);
+  const auto inspections = inspect_members(session, snapshot);
+  const auto wait = live_run.describe_wait();
+  const auto unfinished = read_unfinished_run(session);
+  const auto controller =
+      session.executors.at(session.plan.nodes.front().name)->describe_controller();
+
+  if (session.settings.output != output::Output::text) {
+    auto json = output::cluster_json(servers, snapshot, drains, inspections);
+    if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
+      json.set("temp_node", temp->node.name);
+    if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
+    if (!wait.empty()) json.set("waiting", wait);
+    if (!controller.empty()) json.set("controller", controller);
+    if (unfinished.record) json.set("unfinished_run", to_json(*unfinished.record));
+    output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
+                                                                       : json.dump());
+  } else {
+    const auto terminal = session.settings.terminal();
+    for (const auto& line : format_table(output::cluster_table(servers,
+                                                               snapshot,
+                                                               server_role_notes(session, snapshot),
+                                                               terminal,
+                                                               drains,
+                                                               inspections),
+                                         terminal))
+      output::print_line(line);
+    for (const auto& line : {output::describe_unnamed_servers(session.plan, snapshot),
+                             output::jetstream_line(snapshot),
+                             controller}) {
+      if (!line.empty()) output::print(output::wrap(line, terminal.width));
+    }
+    output::print(describe_problems(wait, servers, snapshot, inspections, terminal.width));
+    if (const auto text = describe_unfinished_run(unfinished); !text.empty() && wait.empty())
+      output::print(output::wrap(text, terminal.width));
+    if (!damage.empty())
+      output::print("\n" + output::findings_text(damage, {}, terminal) +
+                    repair_hint(session.settings));
+  }
+  return all_healthy(session, snapshot, inspections) && damage.empty() ? run::kSuccess
+                                                                       : run::kRefused;
+}
+
+int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval) {
+  if (session.settings.output != output::Output::text) {
+    int code = run::kSuccess;
+    do {
+      code = print_status(session, live_run);
+    } while (session.clock->wait(interval, session.settings.graceful()));
+    return code;
+  }
+
+  output::LinePrinter printer(output::console().out(), session.settings.terminal());
+  auto snapshot = session.poller->fetch();
+  RecentInspections recent;
+  bool first = true;
+  do {
+    if (!std::exchange(first, false)) {
+      snapshot = {};  // avoids holding two snapshots in memory
+      // The poller already polls once per second, so fetch only for shorter intervals.
+      snapshot =
+          interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->cached();
+    }
+
+    snapshot = with_down_members(session, std::move(snapshot));
+    const auto servers = shown_servers(session, snapshot);
+    const auto& inspections = recent.update(session, snapshot);
+    const auto table = output::cluster_table(servers,
+                                             snapshot,
+                                             server_role_notes(session, snapshot),
+                                             printer.terminal(),
+                                             estimate_drain_times(session, snapshot),
+                                             inspections);
+    auto lines = format_table(table, printer.terminal());
+    if (auto line = output::jetstream_line(snapshot); !line.empty())
+      lines.push_back(std::move(line));
+    const auto problems = describe_problems(
+        live_run.describe_wait(), servers, snapshot, inspections, printer.terminal().width - 1);
+    for (auto& line : base::split(problems, '\n')) {
+      if (!line.empty()) lines.push_back(std::move(line));
+    }
+
+    if (printer.terminal().smart) {
+      printer.show(lines);
+    } else {
+      for (const auto& line : lines)
+        output::print_line(line);
+    }
+  } while (session.clock->wait(interval, session.settings.graceful()));
+  return all_healthy(session, snapshot, recent.update(session, snapshot)) ? run::kSuccess
+                                                                          : run::kRefused;
+}
+
+}  // namespace
+
+int show_status(const Settings& settings, const StatusOptions& options) {
+  const auto interval = base::parse_duration(options.interval);
+  if (!interval)
+    return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
+  const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
+  if (!session) return failure;
+  if (needs_monitoring_proxy(*session))
+    return output::fail(settings.output,
+                        run::Reason::findings,
+                        name_unmonitored_members(session->plan) +
+                            " no monitoring port, so their health is unknown; natsctl upgrade can "
+                            "monitor them through a temporary node");
+  LiveRun live_run(*session);
+  return options.watch ? watch_status(*session, live_run, *interval)
+                       : print_status(*session, live_run);
+}
+
+}  // namespace commands

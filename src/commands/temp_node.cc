@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/temp_node.h"
+
+#include "base/units.h"
+#include "commands/execute_run.h"
+#include "output/console.h"
+#include "plan/temp_node.h"
+#include "playbook/playbook_reader.h"
+#include "run/recovery_options.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace commands {
+
+namespace {
+
+playbook::Step make_step(const plan::Plan& plan, const std::string& action, const char* gate) {
+  const auto& node = plan.temp_node->node.name;
+  const auto& policy = plan.policy.gates;
+  return {.id = playbook::step_id(node, action),
+          .action = action,
+          .node = node,
+          .gate = playbook::common_gate(gate, policy.stable_for, policy.timeout)};
+}
+
+playbook::Step addition_step(const plan::Plan& plan) {
+  return make_step(plan, "add-temp-node", "temp-node-joined");
+}
+
+playbook::Step removal_step(const plan::Plan& plan) {
+  auto step = make_step(plan, "remove-temp-node", "temp-node-removed");
+  if (plan::is_watched_through_temp_node(plan)) step.gate.reset();
+  return step;
+}
+
+std::string describe_temp_node(const Session& session, bool is_access_only) {
+  const auto& temp = *session.plan.temp_node;
+  const auto& spec = temp.node.executor;
+  auto arguments = session.settings.arguments;
+  std::erase(arguments, "--access-only");
+  std::ranges::replace(arguments, std::string("add-temp-node"), std::string("remove-temp-node"));
+  return fmt::format(
+      "\naddress   nats://{}{}\nrole      {}\nlifetime  {}; the node then shuts itself "
+      "down\nremove    {}\n",
+      temp.node.client.text(),
+      spec.is_local_to_remote_host(temp.node.client) ? " on " + spec.host_name() : "",
+      is_access_only ? "accepts no clients; only gives natsctl access to every account"
+                     : "accepts clients like any other server, but stores no streams",
+      base::format_duration(temp.ttl),
+      run::command_line(session.settings.state_dir_option(), arguments));
+}
+
+}  // namespace
+
+int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add) {
+  const auto [session, failure] = open_session(settings, options.source);
+  if (!session) return failure;
+  const auto& plan = session->plan;
+  if (!plan.temp_node) {
+    output::print_error(options.source.is_file()
+                            ? options.source.locations.front() + ": no `temp_node` in the plan"
+                            : "cannot determine where to run a temporary node for this cluster; "
+                              "add `temp_node` to a plan file");
+    return run::kUsageError;
+  }
+  if (add && !session->complete_releases()) return run::kRefused;
+
+  const auto& node = plan.temp_node->node;
+  const auto running = session->view().nodes[node.name];
+  if (add && running.reachable && running.access_only && !options.access_only) {
+    output::print_error(
+        node.name +
+        " is already running, but accepts no clients; run natsctl remove-temp-node first");
+    return run::kRefused;
+  }
+  const bool is_access_only = running.reachable ? running.access_only : options.access_only;
+
+  NewRun new_run;
+  new_run.playbook = add ? "add-temp-node" : "remove-temp-node";
+  new_run.command = new_run.playbook;
+  if (add) {
+    new_run.steps.list = {addition_step(plan)};
+    if (is_access_only) playbook::make_access_only(new_run.steps.list.front());
+    new_run.verified = node.name + " joined the cluster";
+  } else {
+    // Even without a process, the step removes a leftover config, which contains passwords.
+    new_run.steps.list = {removal_step(plan)};
+    const auto facts = session->executors.at(node.name)->facts();
+    new_run.verified =
+        facts && !facts->running ? "no temporary node was running" : node.name + " removed";
+  }
+  const int exit_code = execute_run(*session, new_run, options.run_options).exit_code();
+  if (add && exit_code == run::kSuccess && settings.output == output::Output::text)
+    output::print(describe_temp_node(*session, is_access_only));
+  return exit_code;
+}
+
+playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps) {
+  playbook::Steps result{.list = {addition_step(plan)}};
+  result.list.insert(result.list.end(), steps.begin(), steps.end());
+  result.list.push_back(removal_step(plan));
+  playbook::make_access_only(result.list.front());
+  playbook::make_access_only(result.list.back());
+  return result;
+}
+
+}  // namespace commands

@@ -1,0 +1,439 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/upgrade.h"
+
+#include "actions/common/route_rejection.h"
+#include "actions/maintenance.h"
+#include "base/contains.h"
+#include "checks/config_checks.h"
+#include "cluster/snapshot_summary.h"
+#include "commands/edit_configs.h"
+#include "commands/monitoring_proxy.h"
+#include "commands/operations/operation.h"
+#include "commands/operations/recovery_restart.h"
+#include "commands/previous_run.h"
+#include "commands/run_controls.h"
+#include "commands/unfinished_run.h"
+#include "commands/web_page.h"
+#include "plan/plan_reader.h"
+#include "plan/temp_node.h"
+#include "playbook/operation_type.h"
+#include "playbook/render.h"
+#include "release/complete_releases.h"
+#include "rules/release_path.h"
+#include "run/approval.h"
+#include "run/recovery_options.h"
+
+#include <algorithm>
+#include <variant>
+
+#include <fmt/format.h>
+
+namespace commands {
+
+namespace {
+
+// The run repeats the checks if the confirmation took longer.
+constexpr auto kMaxAgeOfReview = std::chrono::minutes(1);
+
+const findings::Kind kDeadlineTooShort(
+    {.id = "deadline-too-short",
+     .severity = findings::Severity::risk,
+     .why = "The cluster would be left on an intermediate version.",
+     .explanation =
+         "An upgrade through intermediate versions waits three minutes after reaching 2.11, and "
+         "again after reaching 2.12, so that the servers can compact their Raft logs. At the "
+         "deadline, the upgrade pauses at a safe point, and `natsctl resume` continues it."});
+
+findings::Findings check_deadline(const Review& review, const RunOptions& options) {
+  const auto deadline = base::parse_duration(options.deadline);
+  const auto& path = review.path;
+  const auto needed = review.preview.forecast.total * std::ssize(path.releases) + path.pauses;
+  if (!deadline || path.pauses == base::nanoseconds() || needed <= *deadline) return {};
+  return {kDeadlineTooShort.at({},
+                               fmt::format("The upgrade takes about {}, but the deadline is {}.",
+                                           playbook::format_estimate(needed),
+                                           base::format_duration(*deadline)),
+                               "Set a longer --deadline.")};
+}
+
+bool changes_anything(const playbook::Steps& steps) {
+  return std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); });
+}
+
+// Executes the new run, which may repeat or take over a run of this state directory.
+RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOptions& options) {
+  const auto previous = find_previous_run(session.settings.store(), session.plan);
+  if (previous && !new_run.paused_run && !previous->succeeded() &&
+      previous->release == session.plan.release.version)
+    new_run.repeats = previous->run;
+  auto summary = execute_run(session, new_run, options);
+  const bool has_taken_over =
+      previous && previous->phase != run::Phase::finished && new_run.predecessor &&
+      new_run.predecessor->run == previous->run &&
+      std::ranges::any_of(summary.events, &run::Event::is<run::RecordChanged>);
+  if (has_taken_over) {
+    if (const auto done = abandon_run(session, previous->run, summary.run); !done)
+      output::print_error(done.error().what);
+  }
+  return summary;
+}
+
+// Returns the final target release with its upgrade path, or nullopt if this is the last hop.
+std::optional<plan::Release> final_target_release(const ReleasePath& path) {
+  if (path.releases.size() == 1) return std::nullopt;
+  auto target = path.releases.back();
+  target.via = versions_of(path);
+  target.via->pop_back();
+  return target;
+}
+
+// Returns whether to retry without the temporary node, which is best effort (I29). A firewall or
+// the scheduler may keep it from joining, which no check can predict. Returns false if the cluster
+// rejected the node, because it may also reject restarted members.
+bool has_failed_for_temp_node(const plan::Plan& plan, const run::RunState& state) {
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  if (base::contains(state.open_risks, actions::kTempNodeCannotJoin.id)) return false;
+  return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
+         state.reason == run::Reason::not_ready && plan.temp_node &&
+         plan.temp_node->use == plan::TempNode::Use::automatic &&
+         !plan::is_watched_through_temp_node(plan);
+}
+
+// Returns the platform's advice if the temporary node started, and then waited for routes in vain.
+std::string find_network_advice(const Session& session, const RunSummary& summary) {
+  const auto& name = session.plan.temp_node->node.name;
+  const bool has_waited = std::ranges::any_of(summary.events, [&](const run::Event& event) {
+    const auto* waiting = event.as<run::StepWaiting>();
+    return event.node == name && waiting != nullptr && !waiting->conditions.empty();
+  });
+  return has_waited ? session.executors.at(name)->network_advice() : "";
+}
+
+findings::Findings suspect_edited_config(const Review& review) {
+  const auto& steps = review.preview.steps;
+  const bool is_edited = !review.subjects_of(checks::kConfigEdited).empty() ||
+                         !review.subjects_of(checks::kConfigMaybeEdited).empty() ||
+                         (playbook::operation_of(steps).applies_config_edits &&
+                          playbook::file_source_of(steps).empty());
+  if (!is_edited) return {};
+  return {actions::kTempNodeCannotJoin.at(
+      {},
+      "The temporary node failed to join with the edited config.",
+      "Compare the edited cluster block and its certificates with those of the running servers.")};
+}
+
+// A run, or the exit code if it was not started.
+using Hop = std::variant<RunSummary, int>;
+
+// Returns the exit code if this process cannot start a run; otherwise 0.
+int verify_start(const Session& session, const RunOptions& options) {
+  const auto& settings = session.settings;
+  if (const auto url = webhook_url(controls_from(options, options.inherited)); !url)
+    return output::fail(settings.output, run::Reason::usage_error, url.error().what);
+  // Fail early if another run is active, because the checks would only report its side effects.
+  const auto holder = settings.store().holder();
+  if (!holder) return run::kSuccess;
+  return output::fail(
+      settings.output,
+      run::Reason::locked,
+      fmt::format(
+          "{} is held by {}; this lock covers the whole state directory, so to work on another "
+          "cluster at the same time, pass a different --state-dir; watch the active run with: {}",
+          (settings.state_dir / "lock").string(),
+          holder->description,
+          run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
+}
+
+// Returns an exit code if the command ends without a confirmation prompt.
+std::optional<int> end_without_question(const Session& session, const Review& review) {
+  const auto& settings = session.settings;
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (const int exit_code = verify_names(session, review)) return exit_code;
+  const auto& accepted = review.plan.policy.accept;
+  const auto idle = operation_for(review).describe_idle(session, review);
+  if (!idle || !findings::blocking(review.findings, accepted).empty()) return std::nullopt;
+  if (settings.output != output::Output::text)
+    return print_verdict(settings, review.findings, accepted);
+  output::print(output::wrap(*idle, settings.terminal().width));
+  return run::kSuccess;
+}
+
+// The confirmation and rehearsal options from the command line.
+struct PromptOptions {
+  bool yes = false;
+  Rehearse rehearse = nullptr;
+  bool must_rehearse = false;
+  findings::Findings of_last_attempt = {};  // findings that the checks cannot reproduce
+  std::string network_advice = {};          // why the temporary node may have failed to join
+};
+
+// Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
+int confirm_review(Session& session,
+                   const playbook::Playbook& playbook,
+                   const Review& review,
+                   const PromptOptions& prompt) {
+  const auto& operation = operation_for(review);
+  const bool changes = changes_anything(review.preview.steps);
+  const bool needs_answer = changes || review.predecessor ||
+                            !findings::blocking(review.findings, review.plan.policy.accept).empty();
+  Confirmation confirmation{.overview = operation.overview(session, review),
+                            .findings = review.findings,
+                            .action = operation.question(review),
+                            .is_confirmed = prompt.yes || !needs_answer};
+  if (changes && prompt.rehearse && !prompt.must_rehearse)
+    confirmation.time_of_rehearsal = time_of_useful_rehearsal(review);
+  if ((changes && prompt.must_rehearse) || confirmation.time_of_rehearsal)
+    confirmation.rehearse = [&] { return prompt.rehearse(session, playbook, review); };
+  return confirm(session, confirmation);
+}
+
+NewRun make_new_run(const Review& review) {
+  return {.steps = review.preview.steps,
+          .forecast = review.preview.forecast,
+          .playbook = review.playbook,
+          .command = "upgrade",
+          .verified = operation_for(review).result(review),
+          .changes = review.change_lines,
+          .findings = review.findings,
+          .target = final_target_release(review.path),
+          .predecessor = review.predecessor,
+          .paused_run = review.paused_run,
+          .kept_online = review.kept_online};
+}
+
+// Confirms and executes a recovery restart. Its command name keeps it out of the cluster's run record.
+Hop run_recovery_restart(Session& session,
+                         const playbook::Playbook& playbook,
+                         const Review& review,
+                         bool yes,
+                         RunOptions options) {
+  if (const auto exit_code = end_without_question(session, review)) return *exit_code;
+  const auto reviewed_at = session.clock->now();
+  auto recovery_restart = session.with(review.plan);
+  if (const int exit_code = confirm_review(recovery_restart, playbook, review, {.yes = yes}))
+    return exit_code;
+  options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
+  auto new_run = make_new_run(review);
+  new_run.command = "restart";
+  return execute_run(recovery_restart, new_run, options);
+}
+
+// Restarts the faulty servers, and deselects them in the session's plan. Returns nullopt if the command
+// has more to do.
+std::optional<Hop> restart_faulty_servers(Session& session,
+                                          const playbook::Playbook& playbook,
+                                          const std::optional<run::RunRecord>& unfinished,
+                                          bool yes,
+                                          RunOptions& options) {
+  // The command takes over an unfinished restart, and a recovery restart runs no maintenance.
+  const bool needs_run =
+      playbook::maintains(playbook) || (unfinished && unfinished->playbook == playbook.name);
+  auto& recovered = session.recovered;
+  while (auto review = review_recovery_restart(session, playbook)) {
+    recovered.insert(review->fault->node);
+    std::vector<std::string> others;
+    for (const auto& node : session.plan.nodes) {
+      if (session.plan.is_selected(node.name) && !recovered.contains(node.name))
+        others.push_back(node.name);
+    }
+    const bool is_last = others.empty() && !needs_run;
+    if (is_last) review->paused_run = unfinished;
+
+    auto hop = run_recovery_restart(session, playbook, *review, yes, options);
+    const auto* summary = std::get_if<RunSummary>(&hop);
+    if (is_last || summary == nullptr || summary->reason != run::Reason::succeeded) return hop;
+    if (summary->is_asked_to_stop)
+      return output::fail(session.settings.output,
+                          run::Reason::interrupted,
+                          "stopped after the restart of " + review->fault->node);
+    if (summary->time_left) options.deadline = base::format_duration(*summary->time_left);
+    if (!others.empty() && !playbook::maintains(playbook)) session.plan.only = others;
+    if (session.settings.output == output::Output::text) output::print("\n");
+  }
+  return std::nullopt;
+}
+
+// Upgrades the cluster to the first version on its path: plan, check, confirm, run. Starts over at
+// most twice: when a download has been confirmed, and when the temporary node cannot join.
+Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
+  const auto playbook = load_playbook(session);
+  if (!playbook) return run::kUsageError;
+  while (true) {
+    if (const int exit_code = verify_start(session, options)) return exit_code;
+    const auto unfinished = read_unfinished_run(session, options.take_over);
+    if (!unfinished.obstacle.empty())
+      return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
+    MonitoringProxy proxy(session);
+    if (const int exit_code = proxy.open(prompt.yes)) return exit_code;
+    if (auto hop =
+            restart_faulty_servers(session, *playbook, unfinished.record, prompt.yes, options))
+      return *std::move(hop);
+    if (const auto& record = unfinished.record) {
+      const auto& operation = operation_for(playbook->name);
+      if (const int exit_code = operation.settle(session, *record, prompt.yes, options))
+        return exit_code;
+    }
+
+    // Plan and check.
+    auto review = review_cluster(session, *playbook, unfinished);
+    findings::append(review.findings, check_deadline(review, options));
+    // Nothing blocked the attempt with the temporary node.
+    for (auto& finding : review.findings) {
+      if (!prompt.network_advice.empty() && findings::blocks(finding, review.plan.policy.accept))
+        finding.remedy = prompt.network_advice;
+    }
+    findings::append(review.findings, prompt.of_last_attempt);
+    if (const auto exit_code = end_without_question(session, review)) return *exit_code;
+    const auto reviewed_at = session.clock->now();
+
+    // Confirm. The answer also holds for the next attempt.
+    auto hop = session.with(review.plan);
+    if (const int exit_code = confirm_review(hop, *playbook, review, prompt)) return exit_code;
+    auto& temp_node = session.plan.temp_node;
+    session.plan.policy.accept = hop.plan.policy.accept;
+    if (temp_node) temp_node->use = hop.plan.temp_node->use;
+    // Review again: the download needed confirmation, so the binary has not been checked yet.
+    if (!review.subjects_of(release::kMirrorUnencrypted).empty()) continue;
+
+    // Run.
+    const bool may_wait_first = run::waits_before_first_step(review.preview.steps) &&
+                                !(options.approve.empty() && options.hold_while.empty());
+    options.is_checked = !may_wait_first && session.clock->now() - reviewed_at < kMaxAgeOfReview;
+    auto attempt = options;
+    attempt.will_retry = [&](const auto& state) {
+      return has_failed_for_temp_node(hop.plan, state);
+    };
+    auto summary = proxy.after(execute_after_previous(hop, make_new_run(review), attempt));
+    if (summary.is_asked_to_stop || !attempt.will_retry(run::fold(summary.events))) return summary;
+
+    const auto advice = find_network_advice(session, summary);
+    output::print_error("continuing without the temporary node" +
+                        (advice.empty() ? "" : ". " + advice));
+    temp_node->use = plan::TempNode::Use::never;
+    session.poller->remove(temp_node->node.name);
+    prompt = {.yes = prompt.yes, .network_advice = advice};
+    if (advice.empty()) prompt.of_last_attempt = suspect_edited_config(review);
+  }
+}
+
+std::optional<plan::Plan> load_next_hop_plan(const Settings& settings, const run::RunState& state) {
+  const auto text = base::read_file(settings.store().next_plan_of(state.run));
+  if (!text || !state.succeeded()) return std::nullopt;
+  base::Problems problems;
+  auto plan = plan::parse_plan(state.plan_file, *text, problems);
+  print_problems(problems);
+  if (plan) plan->policy.accept.add_all(state.accepted.entries);
+  return plan;
+}
+
+// Returns how much longer the servers must run the release of the last hop.
+base::nanoseconds time_left_to_settle(Session& session, const run::RunState& last_hop) {
+  base::nanoseconds left{};
+  const auto now = session.poller->fetch();
+  for (const auto& [node, sample] : now.nodes) {
+    if (!cluster::has_jetstream(sample) || !cluster::is_clustered(sample)) continue;
+    const auto needed = rules::time_to_settle(last_hop.version_before(node), last_hop.release);
+    left = std::max<base::nanoseconds>(left, needed - (sample.varz->now - sample.varz->start));
+  }
+  return left;
+}
+
+// Waits for time_left_to_settle(), and subtracts the wait from `time_left`. Returns a reason if the
+// upgrade must pause.
+std::optional<run::Reason> wait_for_log_compaction(Session& session,
+                                                   const run::RunState& last_hop,
+                                                   std::optional<base::nanoseconds>& time_left) {
+  const auto wait = time_left_to_settle(session, last_hop);
+  if (wait <= base::nanoseconds()) return std::nullopt;
+  if (time_left && *time_left <= wait) return run::Reason::deadline_exceeded;
+  if (time_left) *time_left -= wait;
+  output::print_error(
+      fmt::format("waiting {} for the servers on {} to compact their Raft logs",
+                  base::format_duration(std::chrono::ceil<std::chrono::seconds>(wait)),
+                  last_hop.release));
+  session.clock->wait(wait, session.settings.graceful());
+  if (session.settings.graceful().stop_requested()) return run::Reason::interrupted;
+  return std::nullopt;
+}
+
+int pause_between_hops(const Settings& settings,
+                       run::Reason reason,
+                       const run::RunState& state,
+                       const plan::Plan& next) {
+  return output::fail(settings.output,
+                      reason,
+                      fmt::format("the upgrade to {} is paused; continue with: {}",
+                                  next.release.version,
+                                  run::command_line(state.state_dir, {"resume", state.run})));
+}
+
+}  // namespace
+
+UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
+  const auto& deadline = options.run_options.deadline;
+  if (!deadline.empty() && !duration_option("--deadline", deadline)) return {run::kUsageError};
+  const auto run_options = with_site(settings, options.run_options);
+  if (!run_options) return {run::kUsageError};
+
+  announce_review(settings);
+  auto [session, failure] = open_session(settings, options.source);
+  if (!session) return {failure};
+
+  const PromptOptions prompt{options.yes, options.rehearse, options.must_rehearse};
+  if (options.edits_configs) {
+    return {with_edited_configs(*session, [&, &edited = *session] {
+      const auto hop = run_next_hop(edited, prompt, *run_options);
+      return hop.index() == 0 ? std::get<RunSummary>(hop).exit_code() : std::get<int>(hop);
+    })};
+  }
+
+  auto hop = run_next_hop(*session, prompt, *run_options);
+  if (const auto* exit_code = std::get_if<int>(&hop)) return {*exit_code};
+
+  UpgradeResult result{.planned_version = session->plan.release.version};
+  session.reset();  // stops its polling
+  auto& summary = std::get<RunSummary>(hop);
+  const auto changed =
+      findings::with_id(run::fold(summary.events).findings, actions::kVersionChanged.id);
+  if (!changed.empty()) result.installed_version = changed.front().subject;
+  result.exit_code = follow_path(settings, std::move(summary), *run_options);
+  return result;
+}
+
+bool has_next_hop(const Settings& settings, const run::RunState& state) {
+  const auto next = load_next_hop_plan(settings, state);
+  const auto previous = next ? find_previous_run(settings.store(), *next) : std::nullopt;
+  return previous && previous->run == state.run;
+}
+
+int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
+  while (true) {
+    const auto state = run::fold(last.events);
+    auto next =
+        last.reason == run::Reason::succeeded ? load_next_hop_plan(settings, state) : std::nullopt;
+    if (!next) return last.exit_code();
+    if (last.is_asked_to_stop) {
+      const bool is_signal = settings.graceful().stop_requested();
+      return pause_between_hops(
+          settings, is_signal ? run::Reason::interrupted : run::Reason::paused, state, *next);
+    }
+
+    if (settings.output == output::Output::text) output::print("\n");
+    // Keep the original arguments, so that a failed hop can be retried with the original command.
+    auto of_path = settings;
+    of_path.arguments = state.arguments;
+    Session session(of_path, *std::move(next));
+    MonitoringProxy proxy(session);
+    if (const int exit_code = proxy.open(true)) return exit_code;
+    if (const auto reason = wait_for_log_compaction(session, state, last.time_left))
+      return pause_between_hops(settings, *reason, state, session.plan);
+
+    options.inherited = controls_for_next_hop(state);
+    if (last.time_left) options.deadline = base::format_duration(*last.time_left);
+    auto hop = run_next_hop(session, {.yes = true}, options);
+    if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
+    last = proxy.after(std::get<RunSummary>(std::move(hop)));
+  }
+}
+
+}  // namespace commands

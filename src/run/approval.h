@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "run/execution.h"
+
+namespace run {
+
+enum class WaitResult {
+  at_once,
+  after_waiting,  // the known cluster state is now stale
+  stop_requested,
+};
+
+// Returns whether the run changes the cluster as a whole, like a repair, instead of one member at a
+// time. Such a run waits for approval and holds before its preflight checks, and for holds also
+// before it retires a server.
+bool waits_before_first_step(const playbook::Steps& steps);
+
+// Waits for operator approval (--approve), and then for any hold to be released (--hold-while).
+// Waits only before a member's first change, so that no server is kept down (invariant I7), and is never
+// called during recovery or rollback. Leases are renewed while waiting. A signal, the deadline or a
+// control request ends the wait.
+//
+// After a wait, the member's steps start over, so its health gates are evaluated again (invariant I1). Fails
+// only if the journal cannot be written.
+base::Result<WaitResult> wait_for_approval_and_hold(Execution& run, const playbook::Step& next);
+
+}  // namespace run

@@ -1,1 +1,0 @@
-module(upgrade DEPENDS base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web)
