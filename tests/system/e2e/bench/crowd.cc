@@ -156,8 +156,11 @@ void Crowd::publish(std::size_t index) {
   clients_[index].retries = 0;
   send(index, publish_command());
   after(kAckTimeout, [this, index] {
+    const auto& client = clients_[index];
     ++result_.publishes;
-    if (!clients_[index].is_acknowledged) ++result_.failed_publishes;
+    if (!client.is_acknowledged) ++result_.failed_publishes;
+    if (!client.is_acknowledged || client.retries > 0)
+      result_.time_without_acks += kPublishInterval / static_cast<double>(clients_.size());
   });
   after(kPublishInterval, [this, index] { publish(index); });
 }

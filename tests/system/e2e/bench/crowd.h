@@ -20,6 +20,9 @@ struct CrowdResult {
   int peak_reconnects = 0;  // in any one second
   int publishes = 0;
   int failed_publishes = 0;
+  // The mean over all publishers. Only the first attempt of each publish is a sample, so retries
+  // do not affect it.
+  std::chrono::duration<double> time_without_acks{};
   std::map<int, int> clients_by_port;
 };
 

@@ -225,6 +225,10 @@ void compare(const Shape& shape, const Limits& limits) {
       manual.clients.failed_publishes,
       natsctl.clients.failed_publishes,
       limits.failed_publishes);
+  row("seconds without acks, per publisher",
+      manual.clients.time_without_acks.count(),
+      natsctl.clients.time_without_acks.count(),
+      0);
   const auto balanced = std::ceil(1.2 * shape.size / 3);
   fmt::print("| most clients on a server at the end | {} | {} | | {} |\n",
              most_clients(manual),
