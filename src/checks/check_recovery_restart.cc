@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/cluster_checks.h"
 #include "checks/version_facts.h"
+#include "cluster/offline_peers.h"
 #include "cluster/restart_risks.h"
 #include "platform/platform.h"
 #include "rules/release_path.h"
@@ -11,6 +12,14 @@
 namespace checks {
 
 namespace {
+
+const findings::Kind kPeerRemoved(
+    {.id = "peer-removed",
+     .severity = findings::Severity::error,
+     .why = "A server that starts on the store of a removed peer deletes its streams.",
+     .explanation = "The server is stopped and has JetStream enabled, but it is not in the meta "
+                    "group. It was probably removed by `natsctl replace` or `natsctl repair "
+                    "--remove-peer`."});
 
 bool responds(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);
@@ -38,11 +47,29 @@ findings::Findings check_remaining_service(const Input& input, const std::string
   return found;
 }
 
+// Pods are exempt: Kubernetes starts them anyway, and a new one may not have joined yet.
+bool is_removed_peer(const Input& input, const plan::Node& node) {
+  const auto& config = input.configs.at(node.name);
+  if (responds(input.now, node.name) || platform::uses_pod_template(node) || !config ||
+      !config->jetstream().enabled || cluster::find_follower(input.now, node.name))
+    return false;
+  const auto peers = input.plan.nodes_of_cluster(input.plan.cluster_of(node.name));
+  return std::ranges::any_of(peers, [&](const plan::Node* peer) {
+    return responds(input.now, peer->name) &&
+           cluster::has_meta_leader(input.now, cluster::domain_of(*input.now.find(peer->name)));
+  });
+}
+
 }  // namespace
 
 findings::Findings check_recovery_restart(const Input& input) {
   const auto& node = *input.plan.find(playbook::members_of(input.steps).front());
   auto found = check_remaining_service(input, node.name);
+  if (is_removed_peer(input, node))
+    found.push_back(kPeerRemoved.at(
+        node.name,
+        "The server is stopped, and is not in the JetStream meta group.",
+        "Remove it from the plan. If it should join again, start it with an empty store."));
 
   // The other servers may be on another version, but only a Pod template changes that of this one.
   auto facts = version_facts(input.plan, input.now, input.configs);

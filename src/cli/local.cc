@@ -32,7 +32,7 @@ Command up_command() {
 Command down_command() {
   return make_local_cluster_command(
       "down",
-      "Stop the plan's servers on this host and delete their directories",
+      "Stop the plan's servers on this host and delete their `executor.dir`",
       rehearsal::stop_local_cluster);
 }
 

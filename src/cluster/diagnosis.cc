@@ -23,9 +23,20 @@ bool reports(const Sample& sample, std::string_view error) {
   return sample.healthz && sample.healthz->error.find(error) != std::string::npos;
 }
 
+// Without a sample of the server, its domain is unknown, so every domain needs a meta leader.
+bool is_missing_from_meta_group(const std::string& node, const Snapshot& now) {
+  std::set<std::string> domains;
+  for (const auto& [name, sample] : now.nodes) {
+    if (sample.varz && has_jetstream(sample)) domains.insert(domain_of(sample));
+  }
+  const auto has_leader = [&](const auto& domain) { return has_meta_leader(now, domain); };
+  return !domains.empty() && std::ranges::all_of(domains, has_leader) && !find_follower(now, node);
+}
+
 Diagnosis diagnose_silence(const std::string& node,
-                           const Sample* sample,
+                           const Snapshot& now,
                            const Inspection& inspection) {
+  const auto* sample = now.find(node);
   const auto error = sample != nullptr && !sample->error.empty() ? ": " + sample->error : "";
   if (inspection.is_running.value_or(sample == nullptr || !sample->refused)) {
     return {node,
@@ -36,10 +47,14 @@ Diagnosis diagnose_silence(const std::string& node,
                 : "It may still be running. Check its host, its log and its monitoring address."};
   }
   const auto& exit = inspection.last_exit;
-  return {node,
-          Health::down,
-          node + " is down" + (exit ? ": it " + describe(*exit) : error),
-          "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.")};
+  auto remedy =
+      "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.");
+  if (is_missing_from_meta_group(node, now))
+    remedy =
+        "It is not in the JetStream meta group. If it was removed or replaced, remove it from "
+        "the plan. Otherwise, start it.";
+  return {
+      node, Health::down, node + " is down" + (exit ? ": it " + describe(*exit) : error), remedy};
 }
 
 // Returns whether two other servers of the cluster have a route to each other.
@@ -211,8 +226,8 @@ bool Diagnosis::is_transient() const {
 
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection) {
   const auto* sample = now.find(node);
-  if (sample == nullptr || !sample->varz) return diagnose_silence(node, sample, inspection);
-  if (!sample->healthz) return diagnose_silence(node, sample, {.is_running = true});
+  if (sample == nullptr || !sample->varz) return diagnose_silence(node, now, inspection);
+  if (!sample->healthz) return diagnose_silence(node, now, {.is_running = true});
   return diagnose_responding(*sample, now, inspection);
 }
 
