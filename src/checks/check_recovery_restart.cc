@@ -49,9 +49,11 @@ findings::Findings check_remaining_service(const Input& input, const std::string
 
 // Pods are exempt: Kubernetes starts them anyway, and a new one may not have joined yet.
 bool is_removed_peer(const Input& input, const plan::Node& node) {
-  const auto& config = input.configs.at(node.name);
-  if (responds(input.now, node.name) || platform::uses_pod_template(node) || !config ||
-      !config->jetstream().enabled || cluster::find_follower(input.now, node.name))
+  if (responds(input.now, node.name) || platform::uses_pod_template(node) ||
+      cluster::find_follower(input.now, node.name))
+    return false;
+  const auto config = input.configs.find(node.name);
+  if (config == input.configs.end() || !config->second || !config->second->jetstream().enabled)
     return false;
   const auto peers = input.plan.nodes_of_cluster(input.plan.cluster_of(node.name));
   return std::ranges::any_of(peers, [&](const plan::Node* peer) {
