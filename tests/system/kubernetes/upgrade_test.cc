@@ -91,13 +91,17 @@ class Cluster : public HelmRelease {
     return stateful_set()["metadata"]["annotations"]["natsctl/run"].is_text();
   }
 
-  // Returns the name of the first Pod that is being deleted.
+  // Returns the name of the first Pod that is being deleted, or has been replaced.
   std::string wait_for_deletion() const {
     std::string pod;
     const auto is_deleted = [&] {
       const auto pods = lab.get("pods", "-lapp.kubernetes.io/name=nats");
       for (const auto& one : pods["items"].items()) {
-        if (one["metadata"].find("deletionTimestamp")) pod = one["metadata"]["name"].text();
+        const auto& metadata = one["metadata"];
+        const auto name = metadata["name"].text();
+        // On a busy machine, a Pod can be deleted and replaced between two polls.
+        const bool is_replaced = uids_.contains(name) && uids_.at(name) != metadata["uid"].text();
+        if (is_replaced || metadata.find("deletionTimestamp")) pod = name;
       }
       return !pod.empty();
     };
