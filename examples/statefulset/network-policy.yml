@@ -17,7 +17,7 @@ items:
       - podSelector: *nats
       - podSelector: &temporary { matchExpressions: [{ key: natsctl/temporary, operator: Exists }] }
       - podSelector: { matchLabels: { app.kubernetes.io/name: natsctl } }
-    - from: [{ podSelector: {} }]   # SET: your clients
+    - from: [{ podSelector: {} }]   # SET: your clients; add rules for Prometheus, leaf nodes, gateways and websockets
       ports: [{ port: 4222 }]
 - apiVersion: networking.k8s.io/v1
   kind: NetworkPolicy

@@ -61,6 +61,15 @@ bool needs_reload(const Workload& workload) {
   return workload.has_new_files || !workload.outdated_pods().empty();
 }
 
+// The preflight checks cannot see a changed password, and the clients have left the servers that
+// reject it. So any later change would pass, and lock them out of the remaining servers.
+bool could_spread_lockout(const Workload& workload, const Job& job) {
+  const auto& last_good = workload.status.last_good_revision;
+  return !last_good.empty() && workload.set.revision != last_good &&
+         !base::contains(job.accept, kLockoutRisk) &&
+         !base::contains(job.accept, findings::id_of(kLockoutRisk));
+}
+
 Decision decide_rollout(const Workload& workload, Job job) {
   if (workload.record && !needs_operator(workload))
     job.accept.push_back("unfinished-run:" + workload.record->run);
@@ -141,6 +150,13 @@ Decision decide(const Workload& workload, const EvictionRequest& eviction) {
   if (must_evict_first(workload, eviction))
     return decide_eviction(workload, eviction.pod, std::move(job));
   if (is_still_in_state(failed, workload)) return unchanged;
+  if (could_spread_lockout(workload, job))
+    return {failed,
+            fmt::format("Some servers still reject clients after an earlier config change, so no "
+                        "further change is applied. Revert to the last working config first or, to "
+                        "continue anyway, add {} to the annotation {}.",
+                        kLockoutRisk,
+                        platform::kAcceptAnnotation)};
   if (workload.record || !workload.outdated_pods().empty() || needs_reload(workload))
     return decide_rollout(workload, std::move(job));
   return {current, fmt::format("All Pods are up to date ({}).", workload.set.image)};

@@ -448,6 +448,7 @@ void Reconciler::finish(Workload& workload) {
   // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
   if (output.reason == run::Reason::no_progress) status.run_revision.clear();
   if (output.reason == run::Reason::succeeded) {
+    if (active_->job.evicted.empty()) status.last_good_revision.clear();
     if (active_->job.is_reload) {
       status.loaded_files = active_->files;
       mark_as_reloaded(workload);
@@ -484,6 +485,11 @@ void Reconciler::finish(Workload& workload) {
                      how_to_accept(output.risks) + ".";
   } else if (!is_refusal) {
     status.state = State::failed;
+    if (active_->job.is_reload && base::contains(output.risks, kLockoutRisk)) {
+      if (status.last_good_revision.empty())
+        status.last_good_revision = workload.pods.front().revision;
+      status.reason += " " + output.member + " and the servers reloaded before it still do.";
+    }
     auto risks = output.risks;
     risks.push_back("unfinished-run:" + output.run);
     status.reason += " Revert the change or, to continue anyway, " + how_to_accept(risks) + ".";

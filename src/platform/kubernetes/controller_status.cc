@@ -14,6 +14,7 @@ constexpr const char* kStateAnnotation = "natsctl/state";
 constexpr const char* kReasonAnnotation = "natsctl/reason";
 constexpr const char* kDesiredAnnotation = "natsctl/observed";
 constexpr const char* kRunRevisionAnnotation = "natsctl/last-run-revision";
+constexpr const char* kLastGoodAnnotation = "natsctl/last-good-revision";
 constexpr const char* kPreparedAnnotation = "natsctl/safe-to-evict";
 constexpr const char* kMembersAnnotation = "natsctl/members";
 constexpr const char* kLoadedFilesAnnotation = "natsctl/loaded-files";
@@ -70,7 +71,8 @@ ControllerStatus read_controller_status(const StatefulSet& set) {
           .prepared = annotations[kPreparedAnnotation].text(),
           .members = members,
           .loaded_files = annotations[kLoadedFilesAnnotation].text(),
-          .generation = generation ? *generation : 0};
+          .generation = generation ? *generation : 0,
+          .last_good_revision = annotations[kLastGoodAnnotation].text()};
 }
 
 base::Json to_annotations(const ControllerStatus& status) {
@@ -79,6 +81,7 @@ base::Json to_annotations(const ControllerStatus& status) {
        {kReasonAnnotation, status.reason},
        {kDesiredAnnotation, status.desired},
        {kRunRevisionAnnotation, status.run_revision},
+       {kLastGoodAnnotation, status.last_good_revision},
        {kPreparedAnnotation, status.prepared},
        {kLoadedFilesAnnotation, status.loaded_files},
        {kGenerationAnnotation, std::to_string(status.generation)},

@@ -46,6 +46,8 @@ struct ControllerStatus {
       {};                         // serving Pods that have not been drained: UID -> name
   std::string loaded_files = {};  // version of the mounted files at the last successful reload
   std::int64_t generation = 0;    // the StatefulSet's generation that `state` refers to
+  // Set while a reloaded config may be locking out clients: the template revision before that reload.
+  std::string last_good_revision = {};
 
   std::string text() const;  // the state followed by the reason: "Refused. ..."
 

@@ -601,6 +601,32 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
+  TEST_CASE("a changed password stops the reload, and a later change does not spread the lockout") {
+    const support::Authority authority;
+    Served served({.authority = &authority});
+    const auto with_users = [](const std::string& users) {
+      return "config: { merge: { accounts: { SHOP: { users: [" + users + "] } } } }";
+    };
+    const auto load_times = [&] {
+      std::vector<std::string> times;
+      for (const auto& [pod, uid] : served.uids())
+        times.push_back((*base::Json::parse(served.varz(pod)))["config_load_time"].text());
+      return times;
+    };
+
+    const auto failed = served.change(with_users("{ user: shop, password: other }"), run::kFailed);
+    CHECK_MESSAGE(failed.has("reloaded before it"), failed.text);
+    const auto loaded = load_times();
+    const auto held = served.change(
+        with_users("{ user: shop, password: other }, { user: carol, password: pw }"), run::kFailed);
+    CHECK_MESSAGE(held.has("last working config"), held.text);
+    CHECK(load_times() == loaded);
+
+    served.change(with_users("{ user: shop, password: pw }"));
+    CHECK_FALSE(e2e::JetStreamClient(served.urls_of("shop")).leader("ORDERS").empty());
+    CHECK(served.annotation("last-good-revision").empty());
+  }
+
   TEST_CASE("servers that a bypassed check has damaged are Unhealthy until they are restarted") {
     const support::Authority authority;
     Served served({.authority = &authority});

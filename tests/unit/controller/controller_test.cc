@@ -115,6 +115,21 @@ TEST_SUITE("controller: decisions") {
     CHECK(decide("nats-0").job->evicted.empty());
   }
 
+  TEST_CASE_FIXTURE(
+      Namespace,
+      "after a reload has locked out clients, only a revert or an acceptance is applied") {
+    const auto is_applied = [&](const std::string& annotations, const std::string& last_good) {
+      set_annotations(annotations);
+      workload().pods[1].revision = "old";
+      workload().status.last_good_revision = last_good;
+      return decide().job.has_value();
+    };
+    CHECK_FALSE(is_applied("{}", "old"));
+    CHECK(decide().state == State::failed);
+    CHECK(is_applied("{}", "new"));
+    CHECK(is_applied(R"({"natsctl/accept":"disruptive-config-change:authorization"})", "old"));
+  }
+
   TEST_CASE_FIXTURE(Namespace,
                     "an unready Pod delays the rollout, unless an earlier template broke it") {
     workload().pods[0].revision = "old";
