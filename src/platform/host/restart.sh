@@ -22,7 +22,7 @@ has_exited() {
   start_ticks "$1" >/dev/null
   # shellcheck disable=SC2086
   set -- "$2" ${stat##*) }
-  [ "${21-}" != "$1" ] || [ "$2 ${19}" = 'Z 1' ]
+  [ -z "$stat" ] || [ "${21-}" != "$1" ] || [ "$2 ${19}" = 'Z 1' ]
 }
 
 wait_for_job() { ! exists "$1/lock" || root inspect "$1/lock" unlocked; } # DIR
