@@ -49,17 +49,14 @@ findings::Findings check_remaining_service(const Input& input, const std::string
 
 // Pods are exempt: Kubernetes starts them anyway, and a new one may not have joined yet.
 bool is_removed_peer(const Input& input, const plan::Node& node) {
-  if (responds(input.now, node.name) || platform::uses_pod_template(node) ||
-      cluster::find_follower(input.now, node.name))
-    return false;
+  if (responds(input.now, node.name) || platform::uses_pod_template(node)) return false;
   const auto config = input.configs.find(node.name);
   if (config == input.configs.end() || !config->second || !config->second->jetstream().enabled)
     return false;
-  const auto peers = input.plan.nodes_of_cluster(input.plan.cluster_of(node.name));
-  return std::ranges::any_of(peers, [&](const plan::Node* peer) {
-    return responds(input.now, peer->name) &&
-           cluster::has_meta_leader(input.now, cluster::domain_of(*input.now.find(peer->name)));
-  });
+  std::vector<std::string> peers;
+  for (const auto* peer : input.plan.nodes_of_cluster(input.plan.cluster_of(node.name)))
+    peers.push_back(peer->name);
+  return cluster::is_missing_from_meta_group(input.now, node.name, peers);
 }
 
 }  // namespace

@@ -23,16 +23,6 @@ bool reports(const Sample& sample, std::string_view error) {
   return sample.healthz && sample.healthz->error.find(error) != std::string::npos;
 }
 
-// Without a sample of the server, its domain is unknown, so every domain needs a meta leader.
-bool is_missing_from_meta_group(const std::string& node, const Snapshot& now) {
-  std::set<std::string> domains;
-  for (const auto& [name, sample] : now.nodes) {
-    if (sample.varz && has_jetstream(sample)) domains.insert(domain_of(sample));
-  }
-  const auto has_leader = [&](const auto& domain) { return has_meta_leader(now, domain); };
-  return !domains.empty() && std::ranges::all_of(domains, has_leader) && !find_follower(now, node);
-}
-
 Diagnosis diagnose_silence(const std::string& node,
                            const Snapshot& now,
                            const Inspection& inspection) {
@@ -49,7 +39,10 @@ Diagnosis diagnose_silence(const std::string& node,
   const auto& exit = inspection.last_exit;
   auto remedy =
       "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.");
-  if (is_missing_from_meta_group(node, now))
+  std::vector<std::string> peers;
+  for (const auto& [name, other] : now.nodes)
+    peers.push_back(name);
+  if (is_missing_from_meta_group(now, node, peers))
     remedy =
         "It is not in the JetStream meta group. If it was removed or replaced, remove it from "
         "the plan. Otherwise, start it.";

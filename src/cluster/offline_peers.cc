@@ -4,6 +4,7 @@
 #include "base/digest.h"
 
 #include <algorithm>
+#include <set>
 
 namespace cluster {
 
@@ -69,6 +70,19 @@ bool has_left_meta_group(const Snapshot& now, const std::string& name) {
   const auto* own = now.find(name);
   if (find_follower(now, name) || (own != nullptr && led_meta_group(*own) != nullptr)) return false;
   return own == nullptr || !has_jetstream(*own) || has_meta_leader(now, domain_of(*own));
+}
+
+bool is_missing_from_meta_group(const Snapshot& now,
+                                const std::string& name,
+                                const std::vector<std::string>& peers) {
+  std::set<std::string> domains;
+  for (const auto& peer : peers) {
+    const auto* sample = now.find(peer);
+    if (sample != nullptr && sample->varz && has_jetstream(*sample))
+      domains.insert(domain_of(*sample));
+  }
+  const auto has_leader = [&](const auto& domain) { return has_meta_leader(now, domain); };
+  return !domains.empty() && std::ranges::all_of(domains, has_leader) && !find_follower(now, name);
 }
 
 bool has_meta_leader(const Snapshot& now, const std::string& domain) {

@@ -40,6 +40,12 @@ std::optional<MetaPeer> find_follower(const Snapshot& now, const std::string& na
 // server's own report.
 bool has_left_meta_group(const Snapshot& now, const std::string& name);
 
+// Returns whether a stopped server is known not to be in the meta group that it would share with
+// `peers`. It cannot report its domain, so each domain of a responding peer needs a meta leader.
+bool is_missing_from_meta_group(const Snapshot& now,
+                                const std::string& name,
+                                const std::vector<std::string>& peers);
+
 // Returns whether a server in the snapshot is the meta leader of the domain.
 bool has_meta_leader(const Snapshot& now, const std::string& domain);
 
