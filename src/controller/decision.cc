@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/decision.h"
 
+#include "actions/clients/reconnects.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/printable.h"
@@ -66,8 +67,7 @@ bool needs_reload(const Workload& workload) {
 bool could_spread_lockout(const Workload& workload, const Job& job) {
   const auto& last_good = workload.status.last_good_revision;
   return !last_good.empty() && workload.set.revision != last_good &&
-         !base::contains(job.accept, kLockoutRisk) &&
-         !base::contains(job.accept, findings::id_of(kLockoutRisk));
+         !findings::Acceptances{job.accept}.covers(plan::kConfigChangeRisk, "authorization");
 }
 
 Decision decide_rollout(const Workload& workload, Job job) {
@@ -155,7 +155,7 @@ Decision decide(const Workload& workload, const EvictionRequest& eviction) {
             fmt::format("Some servers still reject clients after an earlier config change, so no "
                         "further change is applied. Revert to the last working config first or, to "
                         "continue anyway, add {} to the annotation {}.",
-                        kLockoutRisk,
+                        actions::kLockoutRisk,
                         platform::kAcceptAnnotation)};
   if (workload.record || !workload.outdated_pods().empty() || needs_reload(workload))
     return decide_rollout(workload, std::move(job));

@@ -11,9 +11,6 @@
 // depends only on state stored in Kubernetes, so the controller can be killed at any time. No I/O.
 namespace controller {
 
-// The risk that a reload reports after it has locked out connected clients.
-inline constexpr const char* kLockoutRisk = "disruptive-config-change:authorization";
-
 // The parameters of a `natsctl restart` or `natsctl reload` run that the controller should start.
 // That run also completes or undoes any earlier run that was left unfinished.
 struct Job {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/reconciler.h"
 
+#include "actions/clients/reconnects.h"
 #include "actions/common/reload_observer.h"
 #include "base/contains.h"
 #include "base/printable.h"
@@ -485,10 +486,10 @@ void Reconciler::finish(Workload& workload) {
                      how_to_accept(output.risks) + ".";
   } else if (!is_refusal) {
     status.state = State::failed;
-    if (active_->job.is_reload && base::contains(output.risks, kLockoutRisk)) {
+    if (active_->job.is_reload && base::contains(output.risks, actions::kLockoutRisk)) {
       if (status.last_good_revision.empty())
         status.last_good_revision = workload.pods.front().revision;
-      status.reason += " " + output.member + " and the servers reloaded before it still do.";
+      status.reason += " " + output.member + " and the servers reloaded before it reject clients.";
     }
     auto risks = output.risks;
     risks.push_back("unfinished-run:" + output.run);

@@ -190,7 +190,7 @@ base::Error auth_rejection_error(const Connections& rejected,
   }
   error.what +=
       "; restore their credentials in the config and reload the servers, or update the clients";
-  error.risks = {"disruptive-config-change:authorization"};
+  error.risks = {kLockoutRisk};
   return error;
 }
 

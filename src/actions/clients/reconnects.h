@@ -14,6 +14,9 @@
 // resumed.
 namespace actions {
 
+// The risk of a config that rejects previously connected clients, as an --accept entry.
+inline constexpr const char* kLockoutRisk = "disruptive-config-change:authorization";
+
 // Loads the list of clients that the run has disconnected and expects to reconnect. The list is
 // empty before the first disconnect.
 base::Result<clients::ExpectedClients> load_expected_clients(

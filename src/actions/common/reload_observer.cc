@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/reload_observer.h"
 
+#include "actions/clients/reconnects.h"
 #include "actions/common/server.h"
 #include "base/first_few.h"
 #include "base/redact.h"
@@ -167,7 +168,7 @@ Result<void> ReloadObserver::check_connections() const {
   Error error(ErrorCode::refused,
               "the new config rejects the credentials of previously connected clients: " +
                   base::first_few({rejected.begin(), rejected.end()}, kMaxClientNames));
-  error.risks = {"disruptive-config-change:authorization"};
+  error.risks = {kLockoutRisk};
   return context_->blame_change(error);
 }
 
