@@ -9,7 +9,6 @@
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
-#include "release/binary_version.h"
 #include "release/complete_releases.h"
 
 #include <mutex>

@@ -19,7 +19,6 @@
 #include "platform/platform.h"
 #include "platform/temp_node_neighbor.h"
 #include "playbook/playbook.h"
-#include "release/binary_version.h"
 #include "release/complete_releases.h"
 
 #include <algorithm>
@@ -70,33 +69,6 @@ Result<ActionStatus> probe_added(Context& context) {
                              facts.running->id.pid));
   }
   return ActionStatus::yes;
-}
-
-// Stages the release; if a previous temporary node left another binary of the same version, removes
-// its files first.
-Result<void> stage_replacing_other(platform::Executor& executor,
-                                   const plan::Release& release,
-                                   const plan::Node& node) {
-  auto staged = release::stage(executor, release, node);
-  if (staged || staged.error().code != ErrorCode::refused) return staged;
-  TRY(executor.forget());
-  return release::stage(executor, release, node);
-}
-
-// Stages the temporary node's binary, falling back to its neighbor's. Returns the version.
-Result<std::string> stage_temp_release(Context& context, const plan::Node& node) {
-  const auto release = TRY(release::release_of_temp(context.plan));
-  const auto now = context.poller.fetch(cluster::Freshness::health());
-  const auto* neighbor = platform::neighbor_of_temp_node(context.plan);
-  const auto* sample = neighbor ? now.find(neighbor->name) : nullptr;
-  if (release::is_complete(release, node) || !sample || !sample->varz) {
-    TRY(stage_replacing_other(*TRY(executor_of(context, node.name)), release, node));
-    return release.version;
-  }
-  const auto facts = TRY(TRY(executor_of(context, neighbor->name))->facts());
-  if (!facts.running) return Error(ErrorCode::not_found, neighbor->name + ": no server is running");
-  TRY(platform::stage_binary_of_process(node, facts.running->id, sample->varz->version));
-  return sample->varz->version;
 }
 
 // Returns the context of the cluster member whose user and privileges the temporary node inherits.
@@ -180,10 +152,14 @@ Result<void> start_temp_node(Context& context) {
   auto* executor = TRY(executor_of(context, node.name));
   const auto configs = config::read_server_configs(context.plan);
   const bool is_access_only = playbook::is_access_only(context.step);
-  const auto config = TRY(is_access_only ? config::write_access_config(context.plan, configs)
-                                         : config::write_temp_config(context.plan, configs));
+  const bool gives_access =
+      is_access_only || config::can_share_temp_node(context.plan, configs, &context.poller);
+  const auto config = TRY(
+      is_access_only ? config::write_access_config(context.plan, configs)
+                     : config::write_temp_config(context.plan, configs, nullptr, &context.poller));
 
-  TRY(executor->activate(TRY(stage_temp_release(context, node))));
+  const auto now = context.poller.fetch(cluster::Freshness::health());
+  TRY(executor->activate(TRY(release::stage_temp_node(context.plan, now, context.executors))));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
@@ -193,7 +169,6 @@ Result<void> start_temp_node(Context& context) {
 
   TRY(start_and_wait(context, node));
   TRY(verify_ports(context, node));
-  const bool gives_access = is_access_only || config::can_share_temp_node(context.plan, configs);
   return gives_access ? verify_access(context) : Result<void>();
 }
 

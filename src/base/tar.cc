@@ -44,7 +44,8 @@ std::size_t padded(std::size_t size) {
 
 }  // namespace
 
-Result<TarFile> read_tar(const std::string& archive, const std::string& name) {
+Result<TarFile> read_tar(const std::string& archive,
+                         const std::function<bool(const std::string&)>& matches) {
   for (std::size_t at = 0; at + kBlock <= archive.size();) {
     const auto header = std::string_view(archive).substr(at, kBlock);
     const auto size = static_cast<std::size_t>(read_octal_field(header, kSize));
@@ -55,7 +56,7 @@ Result<TarFile> read_tar(const std::string& archive, const std::string& name) {
     // These types are extended headers for the next entry.
     const bool is_extension = type == 'x' || type == 'g' || type == 'L';
     if (!is_extension && header.front() == '\0') break;  // end of the archive
-    if (!is_extension && (name.empty() || read_text_field(header, kName) == name)) {
+    if (!is_extension && (!matches || matches(read_text_field(header, kName)))) {
       if (type != '0' && type != '\0' && type != kIsLink) break;
       return TarFile{.name = read_text_field(header, kName),
                      .text = archive.substr(at, size),

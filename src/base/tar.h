@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 
+#include <functional>
 #include <string>
 
 // In-memory tar archives, as used by container engines for file transfers and by nats-server
@@ -16,10 +17,11 @@ struct TarFile {
   std::string link = {};  // target, if the entry is a symbolic link
 };
 
-// Returns the first file or symlink in the archive, restricted to entries called `name` if a name
+// Returns the first file or symlink in the archive, restricted to the names that `matches` if it
 // is given. Returns ErrorCode::protocol if no entry matches, for example if the archive is invalid
 // or contains only a directory.
-Result<TarFile> read_tar(const std::string& archive, const std::string& name = {});
+Result<TarFile> read_tar(const std::string& archive,
+                         const std::function<bool(const std::string& name)>& matches = nullptr);
 
 // Returns the archive entry for a world-readable file. `path` must be relative and at most 99 bytes
 // long. An archive is a sequence of entries followed by end_of_tar().

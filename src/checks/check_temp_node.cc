@@ -7,7 +7,7 @@
 #include "platform/audit.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
-#include "release/binary_version.h"
+#include "release/complete_releases.h"
 
 #include <algorithm>
 

@@ -31,7 +31,8 @@ bool is_restarted(const Input& input, const std::string& node) {
 bool has_temp_node_access(const Input& input) {
   return std::ranges::any_of(input.steps.list, [&](const playbook::Step& step) {
     return playbook::is_access_only(step) ||
-           (step.type().adds_temp_node() && config::can_share_temp_node(input.plan, input.configs));
+           (step.type().adds_temp_node() &&
+            config::can_share_temp_node(input.plan, input.configs, input.poller));
   });
 }
 

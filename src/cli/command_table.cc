@@ -120,7 +120,7 @@ void add_release_options(CLI::App& app, commands::PlanSource& source) {
     app.add_option(name, value, description)->type_name(type)->group("Release");
   };
   add("--to", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest");
-  add("--binary", source.binary, "FILE", "Binary to install; default: the official release");
+  add("--binary", source.binary, "FILE", "Binary or .tar.gz to install; default: download it");
   add("--image",
       source.image,
       "IMAGE",

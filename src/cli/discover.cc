@@ -37,6 +37,8 @@ int write_plan(const Globals& globals, const commands::PlanSource& source, const
   for (const auto& name : loaded.down)
     print_error(name + (loaded.plan->is_member(name) ? " is down; review its entry in the plan"
                                                      : " is down and was left out of the plan"));
+  for (const auto& server : loaded.missing)
+    print_error(server.name + " was left out of the plan: " + server.cause);
 
   const auto text = plan::write_plan(*loaded.plan, loaded.comments);
   if (out.empty()) {

@@ -136,6 +136,7 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
     return run::kUsageError;
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
+  session->mention_missing();
   session->plan.probe.reset();  // no server is stopped
 
   const auto obstacles = find_drill_obstacles(*session, session->view());
@@ -172,7 +173,8 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
   const auto* question =
       "A client that does not reconnect stays offline. Close one connection per application?";
   if (const int code = options.yes ? run::kSuccess : output::ask_to_confirm(question)) return code;
-  if (!session->poller->system() && !session->complete_releases()) return run::kRefused;
+  if (!session->poller->system() && !session->complete_releases(release::ReleaseFor::temp_node))
+    return run::kRefused;
   return report_verdicts(std::move(table), execute_run(*session, new_run, {}), settings);
 }
 

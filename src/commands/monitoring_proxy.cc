@@ -78,7 +78,7 @@ int MonitoringProxy::open(bool is_confirmed) {
     return exit_code;
   }
 
-  if (!session_.complete_releases()) return run::kRefused;
+  if (!session_.complete_releases(release::ReleaseFor::temp_node)) return run::kRefused;
   removes_node_ = true;
   const auto started = start_monitoring_proxy(session_);
   if (started) return run::kSuccess;

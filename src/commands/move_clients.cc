@@ -24,7 +24,7 @@ int run_action(Session& session,
   new_run.verified = verified;
   new_run.steps.list = {{.id = playbook::step_id(node, action), .action = action, .node = node}};
   if (!session.poller->system()) {
-    if (!session.complete_releases()) return run::kRefused;
+    if (!session.complete_releases(release::ReleaseFor::temp_node)) return run::kRefused;
     new_run.steps = with_access_node(session.plan, new_run.steps.list);
   }
   return execute_run(session, new_run, {}).exit_code();
@@ -44,6 +44,7 @@ bool can_get_system_account(Session& session) {
 int drain_node(const Settings& settings, const PlanSource& source, const std::string& node) {
   const auto [session, failure] = open_session(settings, source);
   if (!session) return failure;
+  session->mention_missing();
   if (!session->plan.find(node)) {
     output::print_error(fmt::format(
         "node '{}' not found; known nodes: {}", node, base::join(session->servers(), ", ")));
@@ -56,6 +57,7 @@ int drain_node(const Settings& settings, const PlanSource& source, const std::st
 int rebalance_clients(const Settings& settings, const PlanSource& source) {
   const auto [session, failure] = open_session(settings, source);
   if (!session) return failure;
+  session->mention_missing();
   if (!can_get_system_account(*session)) return run::kRefused;
 
   const int code = run_action(*session, "rebalance-clients", {}, "rebalance finished");

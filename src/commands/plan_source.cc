@@ -34,6 +34,21 @@
 
 namespace commands {
 
+const findings::Kind kServerMissing(
+    {.id = "server-missing",
+     .severity = findings::Severity::risk,
+     .why = "The run would leave this server as it is, and the cluster has one server less to take "
+            "clients.",
+     .explanation = "You named this server with a URL or a host, or the servers have it in "
+                    "`cluster.routes`, but it is not "
+                    "among the running members. If you accept the risk, the run excludes the "
+                    "server, and its summary says "
+                    "so. Once the server is back, run the command again.\n\nIf the server is gone "
+                    "permanently, remove it "
+                    "from your command, plan or nats CLI context, and from the routes. A JetStream "
+                    "peer cannot be excluded; "
+                    "see `member-down`."});
+
 namespace {
 
 namespace fs = std::filesystem;
@@ -52,11 +67,11 @@ const findings::Kind kMemberDown(
     {.id = "member-down",
      .severity = findings::Severity::error,
      .why = "natsctl must account for every server before it changes the cluster.",
-     .explanation =
-         "You specified this server's host or URL, or the other servers list it as a JetStream "
-         "peer. The server is not running, and natsctl found no systemd unit, container or Pod for "
-         "it.\n\nIf the server has left the cluster permanently, omit its host, and remove it from "
-         "JetStream with `natsctl repair --remove-peer NAME`."});
+     .explanation = "The other servers list this server as a JetStream peer. It is not running, "
+                    "and natsctl found no "
+                    "systemd unit, container or Pod for it.\n\nIf the server has left the cluster "
+                    "permanently, omit its host, and remove it from "
+                    "JetStream with `natsctl repair --remove-peer NAME`."});
 
 std::string with_final_period(std::string text) {
   return text.ends_with('.') ? text : text += '.';
@@ -109,7 +124,10 @@ base::Result<std::string> version_named_by(const PlanSource& source,
     return version ? version : std::move(version).error().in("--to");
   }
   if (!source.binary.empty()) {
-    const auto version = release::version_of(fs::absolute(source.binary), download.sha256);
+    auto binary = release::open_supplied_binary(source.binary, download.sha256);
+    if (!binary) return std::move(binary).error().in("--binary");
+    if (!binary->version.empty()) return binary->version;
+    const auto version = release::version_of(binary->file, binary->sha256);
     if (version) return *version;
     if (version.error().code == base::ErrorCode::refused)
       return invalid_usage("--binary: " + version.error().what +
@@ -157,6 +175,18 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
     release.via->push_back(*version);
   }
   return release;
+}
+
+// Replaces the archives that the plan names with their binaries.
+base::Result<void> unpack_binaries(plan::Plan& plan) {
+  if (auto& release = plan.release; !release.binary.empty()) {
+    const auto binary = TRY(release::open_supplied_binary(release.binary, release.sha256));
+    release.binary = binary.file;
+    release.sha256 = binary.sha256;
+  }
+  if (auto& temp = plan.temp_node; temp && !temp->binary.empty())
+    temp->binary = TRY(release::open_supplied_binary(temp->binary)).file;
+  return {};
 }
 
 bool has_kubernetes_options(const platform::Search& search) {
@@ -379,6 +409,7 @@ LoadedPlan discover_servers(const Settings& settings,
   return {.plan = std::move(discovered->plan),
           .comments = std::move(discovered->comments),
           .down = std::move(discovered->down),
+          .missing = std::move(discovered->missing),
           .is_discovered = true};
 }
 
@@ -439,6 +470,8 @@ LoadedPlan complete_short_plan(const Settings& settings,
   print_problems(problems);
   if (!loaded.plan) return {.exit_code = run::kUsageError};
   override_credentials(*loaded.plan, settings);
+  std::erase_if(loaded.missing,
+                [&](const auto& server) { return loaded.plan->excludes(server.name); });
   loaded.plan->release = std::move(release);
   if (!file.empty()) loaded.plan->file = file;
   return loaded;
@@ -469,6 +502,11 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     loaded = complete_short_plan(settings, source, *loaded.plan, {});
   }
   if (!loaded.plan) return loaded;
+
+  // A file that is not checked may exist only on the machine that performs the upgrade.
+  if (const auto unpacked = unpack_binaries(*loaded.plan);
+      !unpacked && (files == NamedFiles::checked || source.names_release()))
+    return {.exit_code = output::fail(unpacked.error(), run::kUsageError)};
 
   const auto uses_images = [](const plan::Node& node) {
     return platform::traits_of(node.executor).uses_images;
@@ -509,6 +547,21 @@ void override_credentials(plan::Plan& plan, const Settings& settings) {
   if (settings.system.empty()) return;
   if (!plan.system_auth) plan.system_auth.emplace();
   override_auth(*plan.system_auth, settings.system);
+}
+
+findings::Findings to_findings(const std::vector<discover::MissingServer>& missing) {
+  findings::Findings found;
+  for (const auto& server : missing) {
+    found.push_back(kServerMissing.at(
+        server.name,
+        fmt::format("{}: {}.",
+                    server.is_route ? "A config has a route to this server, but it was not found"
+                                    : "This server was not found",
+                    server.cause),
+        server.is_route ? "Start the server, or remove the route from the configs."
+                        : "Start the server, or leave it out if it is gone permanently."));
+  }
+  return found;
 }
 
 void print_problems(const base::Problems& problems) {

@@ -4,6 +4,7 @@
 #include "base/problem.h"
 #include "commands/settings.h"
 #include "discover/server_discovery.h"
+#include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/discovery.h"
 #include "playbook/maintenance.h"
@@ -64,7 +65,8 @@ struct LoadedPlan {
   int exit_code = run::kSuccess;
   std::map<std::string, std::string> comments = {};  // discovery comments, for write_plan()
   std::vector<std::string> down = {};  // servers that were down; the plan may omit them
-  bool is_discovered = false;          // the nodes do not come from a file
+  std::vector<discover::MissingServer> missing = {};  // named, but neither found nor excluded
+  bool is_discovered = false;                         // the nodes do not come from a file
   bool has_target = true;  // false if the plan restarts the servers only because it has no version
 };
 
@@ -88,6 +90,11 @@ LoadedPlan discover_plan(const Settings& settings,
 // Applies the credentials of the command line. An authentication method replaces the plan's method;
 // the two are never combined.
 void override_credentials(plan::Plan& plan, const Settings& settings);
+
+extern const findings::Kind kServerMissing;
+
+// Returns a risk for each server. A run that accepts it leaves that server out (I14).
+findings::Findings to_findings(const std::vector<discover::MissingServer>& missing);
 
 void print_problems(const base::Problems& problems);
 

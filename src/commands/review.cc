@@ -205,6 +205,7 @@ void add_findings_of_path(Review& review) {
 int review_unmonitored(Session& session) {
   auto found = checks::check_release_on_path(
       session.plan, {session.executors, *session.poller}, download_options());
+  findings::append(found, to_findings(session.missing));
   found.push_back(kNotMonitored.at(
       {},
       name_unmonitored_members(session.plan) +
@@ -441,13 +442,15 @@ Review review_cluster(const Session& session,
   operation_for(playbook.name).examine(session, review, view);
   // This check queries every host, so run it only if the temporary node will take clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
-    view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
+    view.can_share_temp_node =
+        config::can_share_temp_node(plan, config::read_server_configs(plan), session.poller.get());
   if (playbook::has_many_clients(cluster::total_clients(review.now)))
     view.has_costly_authentication = config::has_costly_authentication(plan);
 
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   add_findings_of_path(review);
+  findings::append(review.findings, to_findings(session.missing));
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt
   // it.

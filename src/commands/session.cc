@@ -5,8 +5,6 @@
 #include "commands/operations/operation.h"
 #include "gates/conditions.h"
 #include "nats/version.h"
-#include "net/dialer.h"
-#include "net/port_check.h"
 #include "output/console.h"
 #include "platform/platform.h"
 #include "platform/required_tools.h"
@@ -19,18 +17,12 @@ namespace commands {
 
 namespace {
 
-// Returns the versions that the members run. Only the client port of an unmonitored server tells.
-std::multiset<nats::Version> running_versions(Session& session) {
-  constexpr auto kInfoTimeout = std::chrono::seconds(2);
-  const auto view = session.view();
+std::multiset<nats::Version> running_versions(const Session& session) {
+  const auto now = session.poller->fetch();
   std::multiset<nats::Version> versions;
   for (const auto& node : session.plan.nodes) {
-    auto text = view.nodes.at(node.name).version;
-    if (text.empty() && !node.monitor) {
-      if (const auto info = net::fetch_server_info(net::client_address(node), kInfoTimeout))
-        text = info->version;
-    }
-    if (const auto version = nats::Version::parse(text)) versions.insert(*version);
+    if (const auto version = nats::Version::parse(release::running_version(node, now)))
+      versions.insert(*version);
   }
   return versions;
 }
@@ -95,12 +87,17 @@ plan::ClusterView Session::view() {
   return cluster::observe(plan, poller->fetch());
 }
 
-bool Session::complete_releases() {
+bool Session::complete_releases(release::ReleaseFor who) {
   const auto found =
-      release::complete_releases(plan, poller->fetch(), executors, download_options());
+      release::complete_releases(plan, poller->fetch(), executors, download_options(), who);
   for (const auto& finding : found)
     output::print_error(findings::to_line(finding));
   return found.empty();
+}
+
+void Session::mention_missing() const {
+  for (const auto& finding : to_findings(missing))
+    output::print_error(finding.subject + ": " + finding.what);
 }
 
 release::DownloadOptions download_options() {
@@ -124,6 +121,7 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
     return {.exit_code = run::kUsageError};
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
   session->found_down = std::move(loaded.down);
+  session->missing = std::move(loaded.missing);
   session->source = source;
   session->has_plan_file = source.is_file() || source.of_run;
   session->is_discovered = loaded.is_discovered;

@@ -8,7 +8,7 @@
 #include "platform/executor.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
-#include "release/release_download.h"
+#include "release/complete_releases.h"
 #include "run/runner_context.h"
 
 #include <map>
@@ -40,6 +40,7 @@ class Session {
   bool is_discovered = false;           // the nodes do not come from a file
   bool is_for_runbook = false;          // an operator performs the steps, at an unknown pace
   std::vector<std::string> found_down;  // servers that were down during discovery
+  std::vector<discover::MissingServer> missing;  // see LoadedPlan
   std::set<std::string> recovered;  // servers that the command has restarted in runs of their own
 
   Session(const Settings& options, plan::Plan initial_plan);
@@ -54,7 +55,10 @@ class Session {
   // Determines the binary or image for each node if the plan does not specify one, downloading the
   // release if necessary (release/complete_releases.h). Prints any errors, and returns true on
   // success.
-  bool complete_releases();
+  bool complete_releases(release::ReleaseFor who = release::ReleaseFor::all);
+
+  // Prints the missing servers. For commands that have no preflight checks to report them.
+  void mention_missing() const;
 
   // Returns the names of the members in plan order, then the temporary node.
   std::vector<std::string> servers() const;

@@ -42,6 +42,11 @@ cluster::Snapshot with_down_members(const Session& session, cluster::Snapshot sn
   for (const auto& name : session.found_down) {
     if (auto& sample = snapshot.nodes[name]; !sample.varz) sample.refused = true;
   }
+  for (const auto& server : session.missing) {
+    auto& sample = snapshot.nodes[server.name];
+    sample.refused = server.is_down;
+    sample.error = server.cause;
+  }
   return snapshot;
 }
 
@@ -52,6 +57,8 @@ std::vector<std::string> shown_servers(const Session& session, const cluster::Sn
   for (const auto& name : session.found_down) {
     if (!base::contains(servers, name)) servers.push_back(name);
   }
+  for (const auto& server : session.missing)
+    servers.push_back(server.name);
   for (const auto& node : session.plan.excluded_nodes)
     servers.push_back(node.name);
   const auto& temp = session.plan.temp_node;
@@ -132,7 +139,7 @@ bool all_healthy(const Session& session,
                  const cluster::Snapshot& snapshot,
                  const cluster::Inspections& inspections) {
   const auto is_planned = [&](const auto& name) { return session.plan.is_member(name); };
-  return std::ranges::all_of(session.found_down, is_planned) &&
+  return session.missing.empty() && std::ranges::all_of(session.found_down, is_planned) &&
          std::all_of(
              session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
                return cluster::diagnose(snapshot, node.name, inspections).is_healthy();
@@ -178,13 +185,19 @@ class LiveRun {
 
 // Describes what the active run is waiting for, or else what is wrong with the servers. The remedies
 // do not apply to a server that a run is restarting.
-std::string describe_problems(const std::string& wait,
-                              const std::vector<std::string>& servers,
+std::string describe_problems(const Session& session,
+                              const std::string& wait,
                               const cluster::Snapshot& now,
                               const cluster::Inspections& inspections,
                               int width) {
-  return wait.empty() ? output::diagnoses_text(servers, now, inspections, width)
-                      : output::wrap(wait, width);
+  if (!wait.empty()) return output::wrap(wait, width);
+  auto servers = shown_servers(session, now);
+  std::string missing;
+  for (const auto& finding : to_findings(session.missing)) {
+    std::erase(servers, finding.subject);
+    missing += output::wrap(finding.subject + ": " + finding.what + " " + finding.remedy, width);
+  }
+  return output::diagnoses_text(servers, now, inspections, width) + missing;
 }
 
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
@@ -239,7 +252,7 @@ int print_status(Session session, LiveRun& live_run) {
                              controller}) {
       if (!line.empty()) output::print(output::wrap(line, terminal.width));
     }
-    output::print(describe_problems(wait, servers, snapshot, inspections, terminal.width));
+    output::print(describe_problems(session, wait, snapshot, inspections, terminal.width));
     if (const auto text = describe_unfinished_run(unfinished); !text.empty() && wait.empty())
       output::print(output::wrap(text, terminal.width));
     if (!damage.empty())
@@ -284,7 +297,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
     const auto problems = describe_problems(
-        live_run.describe_wait(), servers, snapshot, inspections, printer.terminal().width - 1);
+        session, live_run.describe_wait(), snapshot, inspections, printer.terminal().width - 1);
     for (auto& line : base::split(problems, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
     }
@@ -309,11 +322,14 @@ int show_status(const Settings& settings, const StatusOptions& options) {
   const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
   if (!session) return failure;
   if (needs_monitoring_proxy(*session))
-    return output::fail(settings.output,
-                        run::Reason::findings,
-                        name_unmonitored_members(session->plan) +
-                            " no monitoring port, so their health is unknown; natsctl upgrade can "
-                            "monitor them through a temporary node");
+    return output::fail(
+        settings.output,
+        run::Reason::findings,
+        name_unmonitored_members(session->plan) +
+            " no monitoring port, so their health is unknown; start the servers with `--http_port "
+            "8222` (`http: 8222` in the config), or pass system account credentials with "
+            "--system-user or --system-creds. natsctl upgrade needs neither, because it monitors "
+            "them through a temporary node");
   LiveRun live_run(*session);
   return options.watch ? watch_status(*session, live_run, *interval)
                        : print_status(*session, live_run);

@@ -57,6 +57,7 @@ std::string describe_temp_node(const Session& session, bool is_access_only) {
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add) {
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
+  session->mention_missing();
   const auto& plan = session->plan;
   if (!plan.temp_node) {
     output::print_error(options.source.is_file()
@@ -65,7 +66,7 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
                               "add `temp_node` to a plan file");
     return run::kUsageError;
   }
-  if (add && !session->complete_releases()) return run::kRefused;
+  if (add && !session->complete_releases(release::ReleaseFor::temp_node)) return run::kRefused;
 
   const auto& node = plan.temp_node->node;
   const auto running = session->view().nodes[node.name];

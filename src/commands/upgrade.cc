@@ -4,6 +4,7 @@
 #include "actions/common/route_rejection.h"
 #include "actions/maintenance.h"
 #include "base/contains.h"
+#include "base/text.h"
 #include "checks/config_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/edit_configs.h"
@@ -144,6 +145,17 @@ int verify_start(const Session& session, const RunOptions& options) {
           run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
 }
 
+// Adds the servers that were not found to the result of a command (I14).
+std::string with_missing_servers(const std::string& result, const Review& review) {
+  const auto missing = review.subjects_of(kServerMissing);
+  if (missing.empty()) return result;
+  return fmt::format(
+      "{}; {} {}",
+      result,
+      base::join(missing, ", "),
+      missing.size() == 1 ? "was not found and is excluded" : "were not found and are excluded");
+}
+
 // Returns an exit code if the command ends without a confirmation prompt.
 std::optional<int> end_without_question(const Session& session, const Review& review) {
   const auto& settings = session.settings;
@@ -154,7 +166,9 @@ std::optional<int> end_without_question(const Session& session, const Review& re
   if (!idle || !findings::blocking(review.findings, accepted).empty()) return std::nullopt;
   if (settings.output != output::Output::text)
     return print_verdict(settings, review.findings, accepted);
-  output::print(output::wrap(*idle, settings.terminal().width));
+  const auto sentence = idle->substr(0, idle->size() - (idle->ends_with('.') ? 1 : 0));
+  output::print(output::wrap(with_missing_servers(sentence, review) + idle->substr(sentence.size()),
+                             settings.terminal().width));
   return run::kSuccess;
 }
 
@@ -163,8 +177,9 @@ struct PromptOptions {
   bool yes = false;
   Rehearse rehearse = nullptr;
   bool must_rehearse = false;
-  findings::Findings of_last_attempt = {};  // findings that the checks cannot reproduce
-  std::string network_advice = {};          // why the temporary node may have failed to join
+  findings::Findings inherited =
+      {};  // of an earlier attempt or hop; the checks cannot reproduce them
+  std::string network_advice = {};  // why the temporary node may have failed to join
 };
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
@@ -192,7 +207,7 @@ NewRun make_new_run(const Review& review) {
           .forecast = review.preview.forecast,
           .playbook = review.playbook,
           .command = "upgrade",
-          .verified = operation_for(review).result(review),
+          .verified = with_missing_servers(operation_for(review).result(review), review),
           .changes = review.change_lines,
           .findings = review.findings,
           .target = final_target_release(review.path),
@@ -282,7 +297,7 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
       if (!prompt.network_advice.empty() && findings::blocks(finding, review.plan.policy.accept))
         finding.remedy = prompt.network_advice;
     }
-    findings::append(review.findings, prompt.of_last_attempt);
+    findings::append(review.findings, prompt.inherited);
     if (const auto exit_code = end_without_question(session, review)) return *exit_code;
     const auto reviewed_at = session.clock->now();
 
@@ -311,8 +326,8 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
                         (advice.empty() ? "" : ". " + advice));
     temp_node->use = plan::TempNode::Use::never;
     session.poller->remove(temp_node->node.name);
-    prompt = {.yes = prompt.yes, .network_advice = advice};
-    if (advice.empty()) prompt.of_last_attempt = suspect_edited_config(review);
+    prompt = {.yes = prompt.yes, .inherited = prompt.inherited, .network_advice = advice};
+    if (advice.empty()) findings::append(prompt.inherited, suspect_edited_config(review));
   }
 }
 
@@ -430,7 +445,10 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
 
     options.inherited = controls_for_next_hop(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
-    auto hop = run_next_hop(session, {.yes = true}, options);
+    auto hop = run_next_hop(
+        session,
+        {.yes = true, .inherited = findings::with_id(state.findings, kServerMissing.id)},
+        options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
     last = proxy.after(std::get<RunSummary>(std::move(hop)));
   }

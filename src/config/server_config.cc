@@ -155,10 +155,17 @@ std::vector<nats::Url> ServerConfig::route_credentials() const {
   };
   add(text_at(tree_, "cluster.authorization.user"),
       text_at(tree_, "cluster.authorization.password"));
-  for (const auto& route : value_at(tree_, "cluster.routes").items()) {
-    if (const auto url = nats::Url::parse(route.as_text())) add(url->user, url->password);
-  }
+  for (const auto& url : routes())
+    add(url.user, url.password);
   return credentials;
+}
+
+std::vector<nats::Url> ServerConfig::routes() const {
+  std::vector<nats::Url> urls;
+  for (const auto& route : value_at(tree_, "cluster.routes").items()) {
+    if (const auto url = nats::Url::parse(route.as_text())) urls.push_back(*url);
+  }
+  return urls;
 }
 
 std::vector<std::string> ServerConfig::tags() const {

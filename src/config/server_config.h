@@ -157,6 +157,9 @@ class ServerConfig {
   // Returns the listener's advertised address, if one is configured.
   std::optional<nats::HostPort> advertised(Listener listener) const;
 
+  // Returns the URLs in cluster.routes.
+  std::vector<nats::Url> routes() const;
+
   // Returns the distinct credentials in cluster.authorization and the route URLs. Hashed passwords
   // are omitted.
   std::vector<nats::Url> route_credentials() const;

@@ -75,10 +75,8 @@ void add_cluster(Settings& settings, const ServerConfig& config) {
   settings["cluster.tls"] = on_or_off(config.tls(Listener::cluster).has_value());
   settings["cluster.no_advertise"] = on_or_off(value_at(cluster, "no_advertise").as_boolean());
   std::vector<std::string> routes;
-  for (const auto& route : value_at(cluster, "routes").items()) {
-    if (const auto url = nats::Url::parse(route.as_text()))
-      routes.push_back(url->port == 0 ? url->host : url->address().text());
-  }
+  for (const auto& url : config.routes())
+    routes.push_back(url.port == 0 ? url.host : url.address().text());
   settings["cluster.routes"] = sorted_names(std::move(routes));
 }
 

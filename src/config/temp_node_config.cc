@@ -81,9 +81,8 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
 Addresses routes_of_temp_node(const ServerConfig& model, Addresses planned) {
   if (!model.tls(Listener::cluster)) return planned;
   Addresses routes;
-  for (const auto& item : value_at(model.tree(), "cluster.routes").items()) {
-    if (const auto url = nats::Url::parse(item.as_text())) routes.push_back(url->address());
-  }
+  for (const auto& url : model.routes())
+    routes.push_back(url.address());
   if (routes.size() < planned.size()) routes.insert(routes.end(), planned.begin(), planned.end());
   return routes;
 }
@@ -208,9 +207,20 @@ void add_access_users(ServerConfig& config, const std::string& password) {
   }
 }
 
+bool has_client_with_credentials(const plan::Plan& plan, const cluster::Poller& poller) {
+  return std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
+    const auto clients = poller.clients(node.name);
+    return clients && std::ranges::any_of(*clients, [](const nats::ConnInfo& client) {
+             return !client.authorized_user.empty();
+           });
+  });
+}
+
 }  // namespace
 
-bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs) {
+bool can_share_temp_node(const plan::Plan& plan,
+                         const ServerConfigs& configs,
+                         const cluster::Poller* poller) {
   const auto model = plan.temp_node ? configs.find(copied_member(plan).name) : configs.end();
   if (model == configs.end() || !model->second) return false;
   const auto& config = *model->second;
@@ -221,7 +231,7 @@ bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs) {
                           std::ranges::none_of(config.accounts(), is_of_applications) &&
                           !rules::kClosesGlobalAccount.is_in(plan.release.version);
   return !config.is_operator_mode() && !config.has_token() && !config.tls(Listener::clients) &&
-         !would_open;
+         !would_open && !(poller && is_open(config) && has_client_with_credentials(plan, *poller));
 }
 
 void add_natsctl_users(ServerConfig& config, const std::string& password) {
@@ -235,7 +245,8 @@ void add_natsctl_users(ServerConfig& config, const std::string& password) {
 
 Result<std::string> write_temp_config(const plan::Plan& plan,
                                       const ServerConfigs& configs,
-                                      findings::Findings* found) {
+                                      findings::Findings* found,
+                                      const cluster::Poller* poller) {
   auto config = TRY(derive_from_member(plan, configs));
   const auto confined = confine_if_foreign(config, plan);
   if (found) findings::append(*found, confined);
@@ -253,7 +264,7 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
   }
   TRY(findings::refusal(confined, plan.policy.accept));
 
-  if (can_share_temp_node(plan, configs)) {
+  if (can_share_temp_node(plan, configs, poller)) {
     add_natsctl_users(config, new_password());
     ConfigEditor(config).set_tags({cluster::kTakesClientsTag, cluster::kGivesAccessTag});
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "cluster/io/poller.h"
 #include "config/read_config.h"
 #include "findings/finding.h"
 #include "plan/plan.h"
@@ -28,8 +29,12 @@ namespace config {
 
 // Returns whether the temporary node can accept both the cluster's existing users and the users
 // that natsctl adds for its own connections. This is not possible in operator mode, with token
-// authentication, or with client TLS (natsctl may not have the CA).
-bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs);
+// authentication, or with client TLS (natsctl may not have the CA). Nor is it possible if the cluster
+// needs no authentication, but `poller` shows a client that sends credentials anyway: a server that
+// has users rejects all others. `poller` may be null.
+bool can_share_temp_node(const plan::Plan& plan,
+                         const ServerConfigs& configs,
+                         const cluster::Poller* poller);
 
 // Adds the users that natsctl needs for its own connections to `config`, without locking out
 // existing clients.
@@ -40,7 +45,8 @@ void add_natsctl_users(ServerConfig& config, const std::string& password);
 // the member whose config is copied (`copy_from` in the plan).
 base::Result<std::string> write_temp_config(const plan::Plan& plan,
                                             const ServerConfigs& configs,
-                                            findings::Findings* found = nullptr);
+                                            findings::Findings* found = nullptr,
+                                            const cluster::Poller* poller = nullptr);
 
 // Returns the config text for an access-only temporary node, which accepts no application clients
 // and gives natsctl access to every account (cluster/temp_node_access.h). The cluster's users are

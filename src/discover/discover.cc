@@ -7,6 +7,7 @@
 #include "cluster/temp_node_access.h"
 #include "config/server_args.h"
 #include "discover/membership.h"
+#include "discover/server_address.h"
 #include "nats/version.h"
 #include "plan/codec.h"
 #include "plan/secret_arguments.h"
@@ -34,15 +35,6 @@ bool is_generated_name(const std::string& name) {
   return name.size() == kNuidLength && std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
          });
-}
-
-// Returns an address that is local to the server's host and reachable by its peers. The ssh
-// hostname may belong to a NAT gateway, or may not resolve on that host.
-std::string peer_reachable_host(const std::string& host, const DiscoveredServer& server) {
-  const auto& place = server.installation;
-  const bool is_ssh_name = host == place.host && place.published.empty() &&
-                           platform::traits_of(place.executor).is_behind_ssh;
-  return is_ssh_name && !server.peer_address.empty() ? server.peer_address : host;
 }
 
 // Sort key that stays stable when a restart changes the ID of an unnamed server.
@@ -117,10 +109,8 @@ class Discovery {
     }
 
     node.client = client_address(server);
-    if (varz.cluster.cluster_port > 0) {
-      node.route = reachable_address(varz.cluster.addr, varz.cluster.cluster_port, server);
-      node.route.host = peer_reachable_host(node.route.host, server);
-    }
+    node.route = route_address(server);
+    node.tls_name = server.tls_name;
     node.monitor = server.monitor;
     node.monitor_tls = server.monitor_tls;
     node.monitor_path = server.monitor_path;
@@ -391,23 +381,6 @@ class Discovery {
 
 }  // namespace
 
-plan::Address reachable_address(const std::string& host, int port, const DiscoveredServer& server) {
-  const auto& place = server.installation;
-  const auto& own = place.host.empty() ? server.monitor.host : place.host;
-  if (const auto at = place.published.find(port); at != place.published.end()) {
-    const bool is_wildcard = at->second.host == "0.0.0.0" || at->second.host == "::";
-    return {is_wildcard ? own : at->second.host, at->second.port};
-  }
-  // A server with a client_advertise address reports that address to natsctl and to clients.
-  const bool is_outside =
-      std::any_of(place.published.begin(), place.published.end(), [&](const auto& published) {
-        return published.second.port == port;
-      });
-  if (!place.address.empty() && !is_outside) return {place.address, port};
-  const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
-  return {is_wildcard ? own : host, port};
-}
-
 bool is_temp_node(const DiscoveredServer& server) {
   const auto& tags = server.varz.tags;
   return !server.installation.temp_node_config.empty() ||
@@ -418,10 +391,6 @@ bool is_temp_node(const DiscoveredServer& server) {
 
 bool is_temp_node(const nats::RoutePeer& peer) {
   return peer.remote_name == plan::kTempNodeName;
-}
-
-plan::Address client_address(const DiscoveredServer& server) {
-  return reachable_address(server.varz.host, server.varz.port, server);
 }
 
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation) {

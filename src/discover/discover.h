@@ -46,15 +46,19 @@ struct DiscoveredServer {
   bool monitor_tls = false;                                // `monitor` is an HTTPS port
   std::string monitor_path = {};
   std::string peer_address = {};  // IP address as seen by its peers; empty if unknown
+  std::string tls_name = {};      // see server_address.h
 };
 
-// Returns the address at which natsctl reaches the server's client port.
-plan::Address client_address(const DiscoveredServer& server);
+// A server that the operator named, in a URL, as a host or in the routes of a config, but that is not
+// among the discovered ones.
+struct MissingServer {
+  std::string name;       // the host, or HOST:PORT
+  std::string cause;      // a clause, such as "connection refused"
+  bool is_route = false;  // named only in a config, where it may be obsolete
+  bool is_down = true;    // false if it may be running
 
-// Returns the address at which natsctl can reach one of the server's ports. A wildcard host is
-// replaced by the host that was queried. For a container, the result is the published port or the
-// container's own address.
-plan::Address reachable_address(const std::string& host, int port, const DiscoveredServer& server);
+  bool operator==(const MissingServer&) const = default;
+};
 
 // Returns whether the server looks like a temporary node, based on its tags or, if the tags are
 // unknown, its name. Any server can fake its tags and name, so use this only to exclude a server
@@ -89,8 +93,9 @@ struct DiscoveredPlan {
   // does not involve writing a plan file.
   std::vector<std::string> gaps = {};
   // The names of the cluster members that are down. Such a member is included in the plan only if
-  // its systemd unit, container or Pod was found.
+  // its systemd unit, container or Pod was found. Otherwise it is a JetStream peer.
   std::vector<std::string> down = {};
+  std::vector<MissingServer> missing = {};
 };
 
 // Builds a plan from `servers`, merging duplicates and sorting the nodes by name.

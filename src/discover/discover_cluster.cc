@@ -3,16 +3,12 @@
 
 #include "base/text.h"
 #include "base/wait.h"
+#include "discover/url_discovery.h"
 #include "net/listeners.h"
 #include "plan/nats_context.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <system_error>
 #include <tuple>
-
-#include <fmt/core.h>
-#include <unistd.h>
 
 namespace discover {
 
@@ -33,16 +29,26 @@ plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
   return auth;
 }
 
-base::Result<std::vector<std::string>> resolve_urls(const Request& request) {
-  auto urls = request.urls;
+// Returns the URLs of the first nats CLI context that has any.
+base::Result<std::vector<std::string>> urls_of_context(const Request& request) {
+  std::vector<std::string> urls;
   for (const auto& context : {request.auth.context, request.system_auth.context}) {
-    if (!urls.empty() || !platform::is_empty(request.search) || context.empty()) continue;
+    if (!urls.empty() || context.empty()) continue;
     const auto found = plan::read_nats_context(context);
     if (!found) return base::Error(base::ErrorCode::invalid, found.error().what);
     for (const auto& url : found->urls)
       urls.push_back(url.find("://") == std::string::npos ? "nats://" + url : url);
   }
   return urls;
+}
+
+Access make_access(const plan::Auth& auth, const std::vector<std::string>& urls) {
+  Access access{.auth = auth};
+  for (const auto& url : urls) {
+    if (const auto address = address_in(url))
+      access.urls.push_back({*address, is_client_url(url) || url.starts_with("https://")});
+  }
+  return access;
 }
 
 // Without a target, use the version that the servers would run after their next restart.
@@ -64,21 +70,18 @@ base::Result<void> choose_pending_release(DiscoveryOptions& options,
 }  // namespace
 
 base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
-  if (!request.binary.empty() && ::access(request.binary.c_str(), R_OK | X_OK) != 0) {
-    return base::Error(
-        base::ErrorCode::invalid,
-        fmt::format("--binary {}: {}; specify the nats-server binary of the target release, "
-                    "readable and executable by this user",
-                    request.binary.string(),
-                    std::generic_category().message(errno)));
-  }
-
   // If there is only one set of credentials, it is used for everything.
   const bool has_system_credentials = !request.system_auth.empty();
   const auto system =
       has_system_credentials ? with_tls_from(request.system_auth, request.auth) : request.auth;
-  const auto urls = TRY(resolve_urls(request));
-  const auto found = TRY(find_running_servers(urls, request.search, system, request.purpose));
+  // A context names the servers, even if the search says where they run.
+  const auto in_context = TRY(urls_of_context(request));
+  auto named = request.urls;
+  named.insert(named.end(), in_context.begin(), in_context.end());
+  const auto access = make_access(system, named);
+  const auto& urls =
+      request.urls.empty() && platform::is_empty(request.search) ? in_context : request.urls;
+  const auto found = TRY(find_running_servers(urls, request.search, access, request.purpose));
 
   DiscoveryOptions options{.file = request.file,
                            .version = request.version,
@@ -103,6 +106,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   if (uses_system_account && !has_system_credentials) result.plan.auth = {};
 
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
+  result.missing = found.missing;
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());
   if (!result.gaps.empty())
     result.notes.insert(result.notes.end(), found.obstacles.begin(), found.obstacles.end());

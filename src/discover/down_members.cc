@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "cluster/offline_peers.h"
+#include "discover/server_address.h"
 #include "platform/platform.h"
 #include "platform/runbook.h"
 
@@ -92,8 +93,9 @@ std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& se
     const auto leads_here = [&](const plan::Address& route) { return is_route_to(route, server); };
     const bool is_named = std::ranges::any_of(routes, leads_here);
     const int port = server.varz.cluster.cluster_port;
+    const bool is_port_guessed = server.is_reported_only && server.installation.command.empty();
     std::erase_if(unused, [&](const plan::Address& route) {
-      return is_named ? leads_here(route) : route.port == port || server.is_reported_only;
+      return is_named ? leads_here(route) : route.port == port || is_port_guessed;
     });
   }
   return unused;
@@ -119,6 +121,26 @@ bool is_unrouted_member(const nats::Varz& candidate, const std::vector<Discovere
                             candidate.cluster.cluster_port,
                             &plan::Address::port) > 0 ||
          base::contains(absent_meta_peers(servers), candidate.server_name);
+}
+
+bool is_peer_of_unmonitored(const nats::Varz& candidate,
+                            const std::vector<DiscoveredServer>& servers) {
+  const auto refers_to = [](const nats::Varz& one, const nats::Varz& other) {
+    const auto has_its_port = [&](const std::string& url) {
+      return url.ends_with(":" + std::to_string(other.cluster.cluster_port));
+    };
+    return std::ranges::any_of(one.cluster.urls, has_its_port) ||
+           std::ranges::find_first_of(one.connect_urls, other.connect_urls) !=
+               one.connect_urls.end();
+  };
+  const auto is_candidate = [&](const DiscoveredServer& server) {
+    return server.varz.server_id == candidate.server_id;
+  };
+  return std::ranges::none_of(servers, is_candidate) &&
+         std::ranges::any_of(servers, [&](const DiscoveredServer& server) {
+           return server.is_reported_only && server.varz.cluster.name == candidate.cluster.name &&
+                  (refers_to(server.varz, candidate) || refers_to(candidate, server.varz));
+         });
 }
 
 std::vector<plan::Address> routes_to_search(const std::vector<DiscoveredServer>& servers) {

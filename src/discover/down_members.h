@@ -27,7 +27,13 @@ bool may_be_recovering(const nats::Varz& varz);
 // server has no routes. One of `servers` must expect it, as a configured route or a JetStream peer.
 bool is_unrouted_member(const nats::Varz& candidate, const std::vector<DiscoveredServer>& servers);
 
-// Returns the configured routes at whose hosts such a member may run. Empty if no member is missing.
+// Returns whether `candidate` is a new member of the cluster of one of `servers` that has no
+// monitoring. Such a server does not report its routes, so both must advertise a common client URL,
+// or one must have the other's route port in its config.
+bool is_peer_of_unmonitored(const nats::Varz& candidate,
+                            const std::vector<DiscoveredServer>& servers);
+
+// Returns the configured routes at whose hosts a recovering member may run. Empty if no member is missing.
 std::vector<plan::Address> routes_to_search(const std::vector<DiscoveredServer>& servers);
 
 // Builds the description of a server that is not responding. Values missing from `config` are

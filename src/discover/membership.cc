@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "discover/server_address.h"
 #include "platform/platform.h"
 
 #include <algorithm>

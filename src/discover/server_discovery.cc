@@ -16,7 +16,6 @@
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "net/nats_connection.h"
-#include "net/reachability.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -85,22 +84,19 @@ std::vector<std::string> describe_problems(const Candidates& candidates) {
   return lines;
 }
 
-// The ssh hostname may be unreachable, both from here and from the host itself.
-void avoid_unreachable_host_name(DiscoveredServer& server) {
-  auto& place = server.installation;
-  const plan::Node node{.client = client_address(server), .executor = place.executor};
-  if (!platform::traits_of(place.executor).is_behind_ssh || node.client.host != place.host ||
-      server.monitor.host == place.host)
-    return;
-  platform::add_routes(node);
-  if (!net::is_reachable(net::client_address(node)))
-    place.host = server.peer_address.empty() ? "127.0.0.1" : server.peer_address;
+// Describes why no cluster member is known at an address.
+MissingServer missing_at(const plan::Address& address) {
+  const auto socket = net::dial(address, std::chrono::seconds(1));
+  if (socket)
+    return {address.text(), "the port is open, but no such cluster member was found", false, false};
+  const bool is_closed = socket.error().code == ErrorCode::refused;
+  return {address.text(), is_closed ? "connection refused" : socket.error().what, false, is_closed};
 }
 
 class ClusterSearch {
  public:
-  ClusterSearch(const platform::Search& search, const plan::Auth& system, Purpose purpose)
-      : search_(search), system_(system), purpose_(purpose), ssh_names_(search) {}
+  ClusterSearch(const platform::Search& search, const Access& access, Purpose purpose)
+      : search_(search), access_(access), purpose_(purpose), ssh_names_(search) {}
 
   Result<FoundServers> find(const std::vector<std::string>& urls) {
     for (const auto& url : urls) {
@@ -128,6 +124,8 @@ class ClusterSearch {
           return !server.monitor && !server.is_reported_only && !is_temp_node(server);
         });
     complete_servers();
+    settle_addresses(servers(), access_);
+    name_absent_members();
     return std::move(found_);
   }
 
@@ -195,8 +193,16 @@ class ClusterSearch {
       return platform::find_candidates(part);
     };
     Candidates all;
+    std::size_t index = 0;
     for (const auto& more : concurrently(hosts, search)) {
-      if (errors.keep(more)) all.insert(all.end(), more->begin(), more->end());
+      const auto& host = hosts[index++];
+      if (!more) host_errors_.emplace(host, more.error());
+      // A named host that does not respond is reported as a missing server.
+      if (!more && more.error().code == ErrorCode::timeout && base::contains(search_.hosts, host)) {
+        unanswered_.keep(more);
+      } else if (errors.keep(more)) {
+        all.insert(all.end(), more->begin(), more->end());
+      }
     }
 
     const auto users = server_users(all, servers(), named_);
@@ -227,7 +233,7 @@ class ClusterSearch {
       const auto& place = candidate.installation;
       const bool is_member = users.contains(place.user) && is_named(place);
       return find_server_at(
-          candidate.listens, place, system_, is_member ? Trust::member : Trust::unconfirmed);
+          candidate.listens, place, access_, is_member ? Trust::member : Trust::unconfirmed);
     });
 
     std::vector<DiscoveredServer> identified;
@@ -294,21 +300,22 @@ class ClusterSearch {
     for (const auto& url : urls)
       (is_client_url(url) ? client_urls : monitoring_urls).push_back(url);
 
-    const auto inspect = [&](const auto& url) { return inspect_monitoring_url(url, system_); };
-    Errors closed;
+    const auto inspect = [&](const auto& url) { return inspect_monitoring_url(url, access_); };
     std::size_t index = 0;
     for (auto& server : concurrently(monitoring_urls, inspect)) {
-      const auto& url = monitoring_urls[index++];
-      if (!server && server.error().code == ErrorCode::not_found) {
-        closed.keep(server);
-        closed_urls_.push_back(url);
+      const auto address = address_in(monitoring_urls[index++]);
+      const auto code = server ? ErrorCode::invalid : server.error().code;
+      if (address && (code == ErrorCode::not_found || code == ErrorCode::timeout)) {
+        unanswered_.keep(server);
+        unconfirmed_urls_.push_back(*address);
       } else if (errors.keep(server)) {
         add(*std::move(server));
       }
     }
-    if (!client_urls.empty()) errors.keep(add_by_client_urls(client_urls));
+    if (!client_urls.empty()) add_by_client_urls(client_urls);
 
-    if (servers().empty()) errors.keep(closed.result());
+    if (servers().empty()) errors.keep(unanswered_.result());
+    if (const auto all = unanswered_.result(); !all) found_.obstacles.push_back(all.error().what);
     TRY(errors.result());
     if (!servers().empty()) return {};
     if (!platform::is_empty(search_)) return no_running_server_error();
@@ -318,39 +325,53 @@ class ClusterSearch {
   }
 
   // Even without system account credentials, a client URL identifies a server's host.
-  Result<void> add_by_client_urls(const std::vector<std::string>& urls) {
-    auto answered = inspect_through_system_account(urls, system_);
+  void add_by_client_urls(const std::vector<std::string>& urls) {
+    auto answered = inspect_through_system_account(urls, access_);
     if (answered) {
       found_.has_system_account = true;
-      add(*std::move(answered));
-      return {};
+      add(*answered);
     }
     for (const auto& url : urls) {
-      if (auto server = find_behind_client_url(url)) add(*std::move(server));
+      const auto address = address_in(url);
+      const auto id = address ? server_id_at(*address) : "";
+      if (find_server_by_id(id) != nullptr || (answered && urls.size() == 1)) continue;
+      auto server =
+          address ? find_behind_client_url(*address, id) : Error(ErrorCode::invalid, "invalid URL");
+      if (server) {
+        add(*std::move(server));
+        continue;
+      }
+      if (address) unconfirmed_urls_.push_back(*address);
+      // Monitoring is not the problem of a server that does not even announce itself.
+      if (!id.empty()) unanswered_.keep<void>(std::move(server).error().in(url));
+      if (id.empty() || !access_.auth.empty()) unanswered_.keep(answered);
     }
-    if (!servers().empty()) return {};
-    return Error(answered.error().code,
-                 fmt::format("cannot reach the hosts in the URLs through monitoring or ssh; pass a "
-                             "monitoring URL or --ssh HOST, or fix this error: {}",
-                             answered.error().what));
   }
 
-  std::optional<DiscoveredServer> find_behind_client_url(const std::string& text) {
-    const auto named = address_in(text);
-    if (!named) return std::nullopt;
-    const auto& address = *named;
-    const auto has_port = [&](const nats::Varz& varz) { return varz.port == address.port; };
-    if (auto server = find_monitoring(address, {}, system_, has_port)) return server;
+  // `id` is empty if the server has not announced it.
+  Result<DiscoveredServer> find_behind_client_url(const plan::Address& address,
+                                                  const std::string& id) {
+    const auto is_there = [&](const nats::Varz& varz) {
+      return id.empty() ? varz.port == address.port : varz.server_id == id;
+    };
+    if (auto server = find_monitoring(address, {}, access_, is_there)) return *std::move(server);
     if (net::is_own_host(address.host)) {
-      return find_local_process(address.host, Trust::unconfirmed, [&](const nats::Varz& varz) {
-        return has_port(varz) && may_be_recovering(varz);
-      });
+      auto server =
+          find_local_process(address.host, Trust::unconfirmed, [&](const nats::Varz& varz) {
+            return is_there(varz) && (!id.empty() || may_be_recovering(varz));
+          });
+      if (server) return *std::move(server);
+      return Error(ErrorCode::io, kNoMonitoring);
     }
-    Errors ignored;
-    for (const auto& server : search_hosts({ssh_names_.destination(address.host)}, ignored)) {
-      if (has_port(server.varz)) return server;
+    Errors errors;
+    for (const auto& server : search_hosts({ssh_names_.destination(address.host)}, errors)) {
+      if (is_there(server.varz)) return server;
     }
-    return std::nullopt;
+    if (errors.result()) return Error(ErrorCode::io, kNoMonitoring);
+    return Error(
+        ErrorCode::io,
+        "no monitoring port found, and the host is not accessible over ssh; pass a monitoring URL, "
+        "--ssh HOST, or system account credentials with --system-user or --system-creds");
   }
 
   // ---- servers that are reported by other servers
@@ -362,10 +383,10 @@ class ClusterSearch {
       if (search_.hosts.empty()) {
         add_members_by_address();
         for (auto i = first; i < visited; ++i)
-          add_advertised_members(DiscoveredServer(servers()[i]));
-        for (auto i = first; i < visited; ++i)
           add_other_clusters(base::Json(servers()[i].varz.gateway["gateways"]));
       }
+      for (auto i = first; i < visited; ++i)
+        add_peers_of_unmonitored(DiscoveredServer(servers()[i]));
       add_over_ssh();
       if (visited == servers().size()) add_unrouted_members();
     }
@@ -388,7 +409,7 @@ class ClusterSearch {
     const auto inspect = [&](const plan::Address& route) {
       if (net::is_own_host(route.host))
         return find_local_process(route.host, Trust::unconfirmed, is_member);
-      auto server = find_monitoring(route, servers(), system_, is_member);
+      auto server = find_monitoring(route, servers(), access_, is_member);
       // A server on a guessed port must not direct natsctl to another host.
       if (server) server->varz.host = route.host;
       return server;
@@ -400,14 +421,15 @@ class ClusterSearch {
 
   // Members without a monitoring port can be watched through the system account.
   void add_unmonitored_members() {
-    if (system_.empty() || std::ranges::none_of(servers(), &DiscoveredServer::is_reported_only))
+    if (access_.auth.empty() ||
+        std::ranges::none_of(servers(), &DiscoveredServer::is_reported_only))
       return;
     const auto member = first_member();
     if (member == servers().end()) return;
-    const plan::Node node{.client = client_address(*member),
-                          .executor = member->installation.executor};
+    plan::Node node{.client = client_address(*member), .executor = member->installation.executor};
+    if (member->varz.tls_required) node.tls_name = choose_tls_name(node, {}, access_);
     platform::add_routes(node);
-    auto answered = inspect_through_system_account({net::client_url(node)}, system_);
+    auto answered = inspect_through_system_account({net::client_url(node)}, access_);
     if (!answered) return found_.obstacles.push_back(answered.error().what);
     for (auto& server : *answered) {
       if (find_server_by_id(server.varz.server_id) != nullptr) add(std::move(server));
@@ -419,7 +441,7 @@ class ClusterSearch {
     std::erase_if(missing, [](const cluster::UnlistedServer& server) { return !server.client; });
     const auto inspect = [&](const cluster::UnlistedServer& unlisted) {
       const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
-      if (auto server = find_monitoring(unlisted.client, servers(), system_, matches)) {
+      if (auto server = find_monitoring(unlisted.client, servers(), access_, matches)) {
         // Anyone can listen on a guessed port, and must not control where natsctl sends
         // credentials.
         if (server->installation.command.empty())
@@ -435,18 +457,32 @@ class ClusterSearch {
     add(concurrently(missing, inspect));
   }
 
-  // Finds members through connect_urls, because a server without monitoring does not report its
-  // routes.
-  void add_advertised_members(const DiscoveredServer& server) {
-    if (!server.is_reported_only) return;
-    const auto is_member = [&](const nats::Varz& varz) {
-      return varz.cluster.name == server.varz.cluster.name;
+  // A server without monitoring does not report its routes. Its peers are at the addresses that it
+  // advertises or is configured with, or are local processes that are configured with its address.
+  void add_peers_of_unmonitored(const DiscoveredServer& server) {
+    if (!server.is_reported_only || is_temp_node(server)) return;
+    const auto is_peer = [&](const nats::Varz& varz) {
+      return is_peer_of_unmonitored(varz, servers());
     };
-    for (const auto& url : server.varz.connect_urls) {
-      const auto address = plan::parse_address(url);
-      if (auto member = address ? find_monitoring(*address, {}, system_, is_member) : std::nullopt)
-        add(*std::move(member));
+    for (const auto* urls : {&server.varz.cluster.urls, &server.varz.connect_urls}) {
+      for (const auto& url : *urls) {
+        const auto address = plan::parse_address(url);
+        const auto is_there = [&](const DiscoveredServer& known) {
+          return leads_to(*address, known);
+        };
+        if (!address || std::ranges::any_of(servers(), is_there)) continue;
+        auto peer =
+            search_.hosts.empty() ? find_monitoring(*address, {}, access_, is_peer) : std::nullopt;
+        if (peer) {
+          add(*std::move(peer));
+        } else if (!net::is_own_host(address->host)) {
+          try_hosts({address->host}, false);
+        }
+      }
     }
+    if (!search_.hosts.empty() || !net::is_own_host(server.installation.host)) return;
+    while (auto peer = find_local_process(server.installation.host, Trust::unconfirmed, is_peer))
+      add(*std::move(peer));
   }
 
   // A member may advertise no address, as with an access-only temporary node. If it is local, find
@@ -473,7 +509,7 @@ class ClusterSearch {
           !server_users({}, servers()).contains(local->user) ||
           !tried.insert(local->command).second)
         continue;
-      auto server = find_local_server(address, system_, trust);
+      auto server = find_local_server(address, access_, trust);
       if (server && matches(server->varz)) return *std::move(server);
     }
     return std::nullopt;
@@ -488,7 +524,7 @@ class ClusterSearch {
       for (const auto& url : cluster["urls"].texts()) {
         const auto address = plan::parse_address(url);
         if (auto server =
-                address ? find_monitoring(*address, servers(), system_, is_new) : std::nullopt)
+                address ? find_monitoring(*address, servers(), access_, is_new) : std::nullopt)
           add(*std::move(server));
       }
     }
@@ -516,7 +552,7 @@ class ClusterSearch {
     std::set<std::string> names;
     for (const auto& member : wanted_members()) {
       const bool has_alias = !ssh_names_.destination(member.ip).ends_with(member.ip);
-      if (has_alias || !is_ip_address(member.ip)) names.insert(member.ip);
+      if (has_alias || plan::Address{member.ip}.has_host_name()) names.insert(member.ip);
     }
     try_hosts(names, true);
 
@@ -526,7 +562,7 @@ class ClusterSearch {
         names.insert(*member.remote_name);
       for (const auto& url : servers().front().varz.cluster.urls) {
         const auto route = plan::parse_address(url);
-        if (route && !is_ip_address(route->host)) names.insert(route->host);
+        if (route && route->has_host_name()) names.insert(route->host);
       }
     }
     try_hosts(names, false);
@@ -535,11 +571,6 @@ class ClusterSearch {
     for (const auto& member : wanted_members())
       names.insert(member.ip);
     try_hosts(names, true);
-  }
-
-  static bool is_ip_address(const std::string& host) {
-    return host.find_first_not_of("0123456789.") == std::string::npos ||
-           host.find(':') != std::string::npos;
   }
 
   // Keeps only wanted members, since a host may run other servers, too.
@@ -556,7 +587,8 @@ class ClusterSearch {
 
     Errors errors;
     for (auto& server : search_hosts(destinations, errors)) {
-      if (is_among(wanted, server) || is_unrouted_member(server.varz, servers()))
+      if (is_among(wanted, server) || is_unrouted_member(server.varz, servers()) ||
+          is_peer_of_unmonitored(server.varz, servers()))
         add(std::move(server));
     }
     if (const auto searched = errors.result(); !searched && reports_failures)
@@ -580,7 +612,7 @@ class ClusterSearch {
           continue;
         }
         auto server = find_server_at(
-            candidate.listens, {.executor = place.executor}, system_, Trust::unconfirmed);
+            candidate.listens, {.executor = place.executor}, access_, Trust::unconfirmed);
         if (server && is_among(wanted, *server)) {
           server->installation = place;
           add(*std::move(server));
@@ -671,53 +703,88 @@ class ClusterSearch {
       add_unit_on(host);
     for (const auto& route : unused_routes(servers()))
       add_unit_on(ssh_names_.destination(route.host));
-    name_absent_members();
     return {};
   }
 
-  // Different sources may list the same member under different names, so use only the most reliable
-  // source.
-  void name_absent_members() {
-    auto& absent = found_.absent;
-    auto& names = awaited_.names;
-    auto missing = missing_peers(servers());
-    std::erase_if(missing, [](const auto& peer) { return is_temp_node(peer); });
-    if (missing.empty()) absent = absent_meta_peers(servers());
-    std::erase_if(empty_hosts_, [&](const auto& host) {
-      return has_member_on(host) || retired_hosts_.contains(host);
-    });
-    if (absent.empty()) absent = empty_hosts_;
-    if (absent.empty() && names.empty()) absent = closed_urls_;
-    names.insert(names.end(), absent.begin(), absent.end());
-    awaited_.is_certain = !names.empty();
+  // Returns whether a server that was found has this client, route or monitoring address.
+  bool has_server_at(const plan::Address& address) {
+    return std::ranges::any_of(servers(),
+                               [&](const auto& server) { return leads_to(address, server); }) ||
+           find_server_by_id(server_id_at(address)) != nullptr;
+  }
 
-    if (awaited_.is_certain || !found_.obstacles.empty()) return;
-    for (const auto& peer : missing)  // it may have exited during the search
-      names.push_back(peer.remote_name.value_or(peer.ip));
-
-    // A StatefulSet names all its members.
-    if (!names.empty() || !search_.stateful_set.empty()) return;
-    for (const auto& route : unused_routes(servers())) {
-      if (retired_hosts_.contains(ssh_names_.destination(route.host))) continue;
-      names.push_back(route.text());
-      found_.notes.push_back(
-          fmt::format("no server found at the configured route {}; start the server, or remove the "
-                      "route if it is obsolete",
-                      route.text()));
+  std::vector<MissingServer> missing_hosts() {
+    std::vector<MissingServer> missing;
+    for (const auto& host : empty_hosts_) {
+      if (has_member_on(host) || retired_hosts_.contains(host)) continue;
+      const auto error = host_errors_.find(host);
+      if (error == host_errors_.end()) {
+        missing.push_back({host, "no NATS server is running on this host"});
+      } else {
+        auto cause = error->second.what;
+        if (cause.starts_with(host + ": ")) cause.erase(0, host.size() + 2);
+        missing.push_back({host, cause, false, false});
+      }
     }
+    return missing;
+  }
+
+  std::vector<MissingServer> missing_at_addresses(std::vector<plan::Address> addresses) {
+    std::erase_if(addresses, [&](const plan::Address& address) {
+      return retired_hosts_.contains(ssh_names_.destination(address.host)) ||
+             has_server_at(address);
+    });
+    return concurrently(addresses, missing_at);
+  }
+
+  // The meta group, the operator's hosts and URLs, and the routes know one server by different
+  // names. A less reliable source is therefore used only if it reveals more servers.
+  void name_absent_members() {
+    auto& names = awaited_.names;  // so far, the members that are down but in the plan
+    auto peers = missing_peers(servers());
+    std::erase_if(peers, [](const auto& peer) { return is_temp_node(peer); });
+    if (peers.empty()) found_.absent = absent_meta_peers(servers());
+
+    auto& missing = found_.missing;
+    const auto consider = [&](std::vector<MissingServer> source) {
+      if (source.size() > std::max(missing.size(), found_.absent.size()))
+        missing = std::move(source);
+    };
+    consider(missing_hosts());
+    consider(missing_at_addresses(unconfirmed_urls_));
+    awaited_.is_certain = !names.empty() || !found_.absent.empty() || !missing.empty();
+    // A StatefulSet names all its members, and a peer that was not found may be at any route.
+    if (search_.stateful_set.empty() && peers.empty()) {
+      auto routes = missing_at_addresses(unused_routes(servers()));
+      for (auto& route : routes)
+        route.is_route = true;
+      consider(std::move(routes));
+    }
+
+    names.insert(names.end(), found_.absent.begin(), found_.absent.end());
+    for (const auto& server : missing) {
+      if (server.is_down) names.push_back(server.name);
+    }
+    if (!names.empty() || !found_.obstacles.empty()) return;
+    for (const auto& peer : peers)  // it may have exited during the search
+      names.push_back(peer.remote_name.value_or(peer.ip));
   }
 
   void complete_servers() {
     const auto complete = [this](DiscoveredServer server) {
       if (server.installation.is_down) return std::pair(std::move(server), std::string());
-      avoid_unreachable_host_name(server);
       // Set up ssh access, so that a draft plan is only missing the process details.
       if (const auto& host = server.monitor.host;
           server.installation.command.empty() && server.monitor && !net::is_own_host(host))
         server.installation.executor = platform::ssh_access(search_, ssh_names_.destination(host));
 
       std::string note;
-      if (!config::find_config_argument(server.installation.command).empty()) {
+      if (const auto& command = server.installation.command;
+          config::find_config_argument(command).empty()) {
+        if (!command.empty())
+          server.server_config.emplace(nats::ConfigValue::map(),
+                                       config::read_command_line(command, {}).args);
+      } else {
         auto config = read_config(server.installation, client_address(server));
         if (config)
           server.server_config = *std::move(config);
@@ -736,7 +803,7 @@ class ClusterSearch {
   }
 
   const platform::Search& search_;
-  const plan::Auth& system_;
+  const Access& access_;
   const Purpose purpose_;
   const SshNames ssh_names_;
   std::set<std::string> tried_;                                 // ssh destinations
@@ -747,7 +814,9 @@ class ClusterSearch {
   Candidates down_;
   std::set<std::string> retired_hosts_;
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member
-  std::vector<std::string> closed_urls_;  // named by the operator, but nothing listens there
+  std::vector<plan::Address> unconfirmed_urls_;  // named by the operator, but led to no server
+  Errors unanswered_;                            // of these hosts and URLs
+  std::map<std::string, Error> host_errors_;
   Awaited awaited_;
   FoundServers found_;
 };
@@ -756,7 +825,7 @@ class ClusterSearch {
 
 Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                           const platform::Search& search,
-                                          const plan::Auth& system,
+                                          const Access& access,
                                           Purpose purpose) {
   const auto timeout = purpose == Purpose::change ? kRestartTimeout : kShortRestartTimeout;
   constexpr std::size_t kMaxNames = 3;
@@ -765,7 +834,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
 
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
-    ClusterSearch attempt(search, system, purpose);
+    ClusterSearch attempt(search, access, purpose);
     found = attempt.find(urls);
     const auto& awaited = attempt.awaited();
     if (awaited.is_certain) wait.timeout = timeout;

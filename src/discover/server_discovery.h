@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "discover/discover.h"
+#include "discover/server_address.h"
 #include "platform/discovery.h"
 
 #include <string>
@@ -21,22 +22,23 @@ struct FoundServers {
   std::vector<std::string> notes = {};  // anything that was skipped or unreadable
   // Errors from inspecting hosts. They are only reported if the data for a server is incomplete.
   std::vector<std::string> obstacles = {};
-  // Cluster members that are down and are known only by name, host or URL.
-  std::vector<std::string> absent = {};
+  std::vector<std::string> absent = {};  // JetStream peers that are down and known only by name
+  std::vector<MissingServer> missing = {};
   bool has_system_account = false;  // the credentials were used to access the system account
 };
 
 // Inspects the servers at `urls`, the servers selected by `search`, and any peers they report.
-// `system` provides the TLS settings and, optionally, system account credentials. Read-only.
+// Read-only.
 //
-// Waits a few seconds for members that are down, since they may be restarting.
+// Waits a few seconds for members that are down, since they may be restarting. A URL or host that
+// does not respond is an error only if no server is found.
 //
 // On failure, the error has one line for each URL or host that could not be inspected. The code is
 // ErrorCode::invalid if both `urls` and `search` are empty, or if the servers are not connected to
 // each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
-                                                const plan::Auth& system,
+                                                const Access& access,
                                                 Purpose purpose);
 
 }  // namespace discover

@@ -68,17 +68,21 @@ std::optional<DiscoveredServer> query_client_port(const plan::Node& node,
                                    .connect_urls = info->connect_urls},
                           .is_reported_only = true};
   server.varz.tags = config.tags();
+  server.varz.tls_required = info->tls_required;
   server.varz.cluster = {.name = info->cluster,
                          .addr = routes.host,
                          .cluster_port = routes.port,
                          .tls_required = config.tls(config::Listener::cluster).has_value()};
+  for (const auto& url : config.routes())
+    server.varz.cluster.urls.push_back(url.address().text());
   return server;
 }
 
 }  // namespace
 
-Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Auth& system) {
-  cluster::HttpMonitoringClient client(node, system);
+Result<DiscoveredServer> query_monitoring(plan::Node node, const Access& access) {
+  if (node.monitor_tls && node.tls_name.empty()) node.tls_name = choose_tls_name(node, {}, access);
+  cluster::HttpMonitoringClient client(node, access.auth);
   auto server = TRY(sample_server(client));
   server.monitor = node.monitor;
   server.monitor_tls = node.monitor_tls;
@@ -104,7 +108,7 @@ Result<config::ServerConfig> read_config(const platform::Installation& installat
 
 Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
                                         const platform::Installation& installation,
-                                        const plan::Auth& system,
+                                        const Access& access,
                                         Trust trust) {
   Error failure(ErrorCode::not_found, kNoMonitoring);
   Error closed(ErrorCode::timeout, "the client port is closed");
@@ -127,7 +131,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
         .executor = executor,
         .monitor_tls = config && maps_to_port(address, config->https_address().port, installation),
         .monitor_path = config ? config->http_base_path() : ""};
-    auto server = query_monitoring(node, system);
+    auto server = query_monitoring(node, access);
     if (server) return server;
     const auto tunnel = net::tunnel_status(std::vector{node}).failure;
     if (!tunnel.empty()) {
@@ -140,15 +144,19 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
   for (const auto& address : addresses) {
     const bool may_serve_clients = !config || serves(address, config::Listener::clients);
     if (!may_serve_clients) continue;
-    const plan::Node node{.client = address, .executor = executor};
+    plan::Node node{.client = address, .executor = executor};
     platform::add_routes(node);
     if (auto temp = temp_node_of(installation);
         temp && config && base::contains(config->tags(), cluster::kAccessOnlyTag)) {
       temp->node.client = address;
       if (auto server = query_as_system_user(cluster::temp_node_settings(*temp))) return server;
     }
-    if (trust == Trust::unconfirmed || system.empty()) continue;
-    auto server = query_as_system_user({.servers = {net::client_url(node)}, .auth = system});
+    if (trust == Trust::unconfirmed || access.auth.empty()) continue;
+    if (!config || config->tls(config::Listener::clients)) {
+      node.tls_name = choose_tls_name(node, config ? std::optional(*config) : std::nullopt, access);
+      platform::add_routes(node);
+    }
+    auto server = query_as_system_user({.servers = {net::client_url(node)}, .auth = access.auth});
     if (server) return server;
     if (server.error().code == ErrorCode::refused && failure.code == ErrorCode::not_found)
       failure = std::move(server).error().in("no monitoring port found");
@@ -167,12 +175,12 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
 }
 
 Result<DiscoveredServer> find_local_server(const plan::Address& address,
-                                           const plan::Auth& system,
+                                           const Access& access,
                                            Trust trust) {
   const auto installation = TRY(platform::inspect_local_server(address));
   if (installation.listeners.empty())
     return Error(ErrorCode::not_found, "no local server process is listening on this address");
-  auto server = TRY(find_server_at(installation.listeners, installation, system, trust));
+  auto server = TRY(find_server_at(installation.listeners, installation, access, trust));
   server.installation = installation;
   return server;
 }

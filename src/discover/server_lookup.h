@@ -4,12 +4,12 @@
 #include "base/result.h"
 #include "cluster/io/system_account.h"
 #include "discover/discover.h"
+#include "discover/server_address.h"
 
 #include <string>
 #include <vector>
 
-// Identifies the NATS server listening on an address. In all functions, `system` provides the TLS
-// settings and, optionally, system account credentials. Thread-safe.
+// Identifies the NATS server listening on an address. Thread-safe.
 namespace discover {
 
 // Whether natsctl may send credentials to a process. See server_users() for how trust is
@@ -17,7 +17,7 @@ namespace discover {
 enum class Trust { unconfirmed, member };
 
 // Queries the monitoring port of `node`, using an ssh or Kubernetes tunnel if necessary.
-base::Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Auth& system);
+base::Result<DiscoveredServer> query_monitoring(plan::Node node, const Access& access);
 
 // Queries the named server through the system account. The result has no monitoring address.
 base::Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
@@ -30,7 +30,7 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
 
 // Identifies the server that listens on `addresses`. First tries each address as a monitoring port,
 // except for ports that the config assigns to other protocols, because probing those makes the
-// server log an error. Then, if `trust` allows it, tries to connect with the `system` credentials.
+// server log an error. Then, if `trust` allows it, tries to connect with the credentials in `access`.
 // If both fail, a clustered server is identified from its INFO message and config, and is marked
 // `is_reported_only`.
 //
@@ -38,13 +38,13 @@ base::Result<config::ServerConfig> read_config(const platform::Installation& ins
 // starting or stopping. Other errors explain why natsctl cannot query the server.
 base::Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addresses,
                                               const platform::Installation& installation,
-                                              const plan::Auth& system,
+                                              const Access& access,
                                               Trust trust);
 
 // Finds the monitoring endpoint of the local server listening on `address`, which can be any of the
 // server's ports.
 base::Result<DiscoveredServer> find_local_server(const plan::Address& address,
-                                                 const plan::Auth& system,
+                                                 const Access& access,
                                                  Trust trust);
 
 }  // namespace discover

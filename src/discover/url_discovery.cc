@@ -11,6 +11,7 @@
 #include "net/port_check.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -28,6 +29,11 @@ using base::Result;
 constexpr int kMonitorPort = 8222;  // the port in nats-server's documentation
 constexpr auto kPortProbeTimeout = std::chrono::seconds(1);
 
+// A server logs its address as 0.0.0.0:4222, and clients accept that for the loopback address.
+plan::Address dialable(const plan::Address& address) {
+  return address.is_wildcard() ? plan::Address{"127.0.0.1", address.port} : address;
+}
+
 Result<plan::Node> parse_monitoring_url(std::string text) {
   plan::Node node{.monitor_tls = text.starts_with("https://")};
   if (node.monitor_tls || text.starts_with("http://")) text.erase(0, text.find("//") + 2);
@@ -38,6 +44,7 @@ Result<plan::Node> parse_monitoring_url(std::string text) {
   const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
   node.monitor =
       TRY(plan::parse_address(has_port ? host : fmt::format("{}:{}", host, kMonitorPort)));
+  node.monitor = dialable(node.monitor);
   return node;
 }
 
@@ -78,23 +85,54 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
                       usual)};
 }
 
-Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const plan::Auth& system) {
-  auto server = TRY(query_monitoring(node, system));
+Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const Access& access) {
+  auto server = TRY(query_monitoring(node, access));
   server.installation = TRY(platform::inspect_local_server(node.monitor));
   return server;
 }
 
-// Removes leaf nodes and hubs that the system account reaches but whose cluster no URL refers to.
-void keep_named_clusters(std::vector<DiscoveredServer>& servers,
-                         const std::vector<std::string>& urls) {
-  std::vector<nats::Varz> named;
+// Returns the URLs' addresses by the ID of the server that responds there.
+std::map<std::string, plan::Address> addresses_by_server_id(const std::vector<std::string>& urls) {
+  std::map<std::string, plan::Address> addresses;
   for (const auto& text : urls) {
     const auto address = address_in(text);
-    if (!address) continue;
-    const auto info = net::fetch_server_info(*address, kPortProbeTimeout);
-    for (const auto& server : servers) {
-      if (info && server.varz.server_id == info->server_id) named.push_back(server.varz);
-    }
+    if (const auto id = address ? server_id_at(*address) : ""; !id.empty())
+      addresses.emplace(id, *address);
+  }
+  return addresses;
+}
+
+// Finds the process and the host of a server that has responded through the system account. `entry`
+// is the address of the URL that leads to it, if any.
+Result<platform::Installation> locate(const DiscoveredServer& server, const plan::Address& entry) {
+  const auto& varz = server.varz;
+  const auto host = server.peer_address.empty() ? entry.host : server.peer_address;
+  const auto on_host = [&](const plan::Address& bound) {
+    return bound.is_wildcard() ? plan::Address{host, bound.port} : bound;
+  };
+  const auto client = on_host({varz.host, varz.port});
+  // The route port comes first: lame duck mode leaves it open, and it is not an advertised address.
+  for (const auto& address : {on_host({varz.cluster.addr, varz.cluster.cluster_port}), client}) {
+    auto local = address ? TRY(platform::inspect_local_server(address)) : platform::Installation();
+    if (!local.command.empty()) return local;
+  }
+
+  platform::Installation installation{.host = host};
+  // Behind NAT, a load balancer or a forwarded port, the URL may be the only way to the server.
+  if (!entry || entry == client || server_id_at(client) == varz.server_id) return installation;
+  if (auto local = TRY(platform::inspect_local_server(entry));
+      local.binary.filename().string().starts_with("nats-"))
+    return local;
+  installation.published[varz.port] = entry;
+  return installation;
+}
+
+// Removes leaf nodes and hubs that the system account reaches but whose cluster no URL refers to.
+void keep_named_clusters(std::vector<DiscoveredServer>& servers,
+                         const std::map<std::string, plan::Address>& entries) {
+  std::vector<nats::Varz> named;
+  for (const auto& server : servers) {
+    if (entries.contains(server.varz.server_id)) named.push_back(server.varz);
   }
 
   const auto has_gateway = [](const nats::Varz& varz) {
@@ -122,19 +160,24 @@ std::optional<plan::Address> address_in(const std::string& text) {
   }
   const auto url = nats::Url::parse(text);
   if (!url) return std::nullopt;
-  return plan::Address{url->host, url->port == 0 ? nats::kDefaultClientPort : url->port};
+  return dialable({url->host, url->port == 0 ? nats::kDefaultClientPort : url->port});
 }
 
-Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const plan::Auth& system) {
+std::string server_id_at(const plan::Address& address) {
+  const auto info = net::fetch_server_info(address, kPortProbeTimeout);
+  return info ? info->server_id : "";
+}
+
+Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const Access& access) {
   auto parsed = parse_monitoring_url(url);
   if (!parsed) return std::move(parsed).error().in(url);
 
   auto& node = *parsed;
-  auto server = query_monitoring(node, system);
+  auto server = query_monitoring(node, access);
   // The URL may be that of an endpoint, such as /varz.
   if (!server && !node.monitor_path.empty()) {
     node.monitor_path.erase(node.monitor_path.rfind('/'));
-    server = query_monitoring(node, system);
+    server = query_monitoring(node, access);
   }
   if (server) {
     server->installation = TRY(platform::inspect_local_server(node.monitor));
@@ -144,7 +187,7 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
   // For a local server, the config provides the scheme and path that the URL may be missing.
   const auto installation = TRY(platform::inspect_local_server(node.monitor));
   if (!installation.command.empty()) {
-    auto local = find_server_at({node.monitor}, installation, system, Trust::unconfirmed);
+    auto local = find_server_at({node.monitor}, installation, access, Trust::unconfirmed);
     if (local) local->installation = installation;
     if (local && local->monitor) return local;
   }
@@ -152,9 +195,9 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
 }
 
 Result<std::vector<DiscoveredServer>> inspect_through_system_account(
-    const std::vector<std::string>& urls, const plan::Auth& system) {
+    const std::vector<std::string>& urls, const Access& access) {
   constexpr std::size_t kMaxServers = 10'000;  // in practice, the timeout ends the request
-  cluster::SystemAccount account({.servers = urls, .auth = system});
+  cluster::SystemAccount account({.servers = urls, .auth = access.auth});
   TRY(account.verify());
 
   std::vector<DiscoveredServer> result;
@@ -164,33 +207,23 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     result.push_back(*std::move(server));
   }
 
-  keep_named_clusters(result, urls);
+  auto entries = addresses_by_server_id(urls);
+  // A server that expects the TLS handshake first does not identify itself before it.
+  if (const auto only = address_in(urls.front()); only && entries.empty() && urls.size() == 1)
+    entries.emplace(TRY(account.connected_server()), *only);
+  keep_named_clusters(result, entries);
   set_peer_addresses(result);
-  for (auto& server : result) {
-    const auto& host = server.varz.host;
-    const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
-    auto address = is_wildcard ? server.peer_address : "";
-    if (const auto url = nats::Url::parse(urls.front()); url && is_wildcard && result.size() == 1)
-      address = url->address().host;
-    server.installation =
-        TRY(platform::inspect_local_server({is_wildcard ? address : host, server.varz.port}));
-    if (const auto& routes = server.varz.cluster;
-        server.installation.command.empty() && routes.cluster_port > 0) {
-      // Try the route port, because lame duck mode closes the client port.
-      server.installation =
-          TRY(platform::inspect_local_server({is_wildcard ? address : host, routes.cluster_port}));
-    }
-    server.installation.address = address;
-  }
+  for (auto& server : result)
+    server.installation = TRY(locate(server, entries[server.varz.server_id]));
   return result;
 }
 
 std::optional<DiscoveredServer> find_monitoring(
     const plan::Address& address,
     const std::vector<DiscoveredServer>& known,
-    const plan::Auth& system,
+    const Access& access,
     const std::function<bool(const nats::Varz&)>& matches) {
-  if (auto local = find_local_server(address, system, Trust::unconfirmed);
+  if (auto local = find_local_server(address, access, Trust::unconfirmed);
       local && matches(local->varz))
     return *std::move(local);
 
@@ -204,7 +237,7 @@ std::optional<DiscoveredServer> find_monitoring(
 
   for (const auto& [port, has_tls, path] : places) {
     auto server = inspect_monitoring(
-        {.monitor = {address.host, port}, .monitor_tls = has_tls, .monitor_path = path}, system);
+        {.monitor = {address.host, port}, .monitor_tls = has_tls, .monitor_path = path}, access);
     if (server && matches(server->varz)) return *std::move(server);
   }
   return std::nullopt;

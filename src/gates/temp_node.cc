@@ -94,7 +94,9 @@ void check_same_cluster(ConditionResults& results,
   const bool has_route = std::any_of(peers.begin(), peers.end(), [&](const auto& peer) {
     return is_temp_node_route(peer, context);
   });
-  const bool is_advertised = base::contains(urls, temp.client.text());
+  // /varz keeps the last list if the new one is empty, as on a host with only a loopback interface.
+  // Source: nats-server server/monitor.go, updateVarzRuntimeFields.
+  const bool is_advertised = urls.size() > 1 && base::contains(urls, temp.client.text());
   std::string text = has_route ? "a route to a server that is not a cluster member" : expected;
   if (!has_route && is_advertised) text = "still advertises " + temp.client.text();
   results.add(member, !has_route && !is_advertised, text, expected);

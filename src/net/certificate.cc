@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "net/dialer.h"
+#include "net/listeners.h"
 #include "net/socket.h"
 
 #include <algorithm>
@@ -226,8 +227,9 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   const auto deadline = deadline_in(timeout);
   if (handshake == Handshake::after_info) {
     const auto info = receive_until(*socket, "\n", deadline);
-    if (!info || (info->find("\"tls_required\":true") == std::string::npos &&
-                  info->find("\"tls_available\":true") == std::string::npos))
+    if (!info) return Error(ErrorCode::timeout, "no INFO received");
+    if (info->find("\"tls_required\":true") == std::string::npos &&
+        info->find("\"tls_available\":true") == std::string::npos)
       return Error(ErrorCode::refused, "TLS is not enabled");
   }
 
@@ -245,6 +247,25 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   for (int i = 0; i < sk_X509_NAME_num(authorities); ++i)
     served.authorities.insert(std::to_string(X509_NAME_hash(sk_X509_NAME_value(authorities, i))));
   return served;
+}
+
+Result<ServedTls> served_client_tls(const plan::Address& listener) {
+  // /varz does not show `handshake_first`. Such a server sends nothing before the handshake.
+  constexpr auto kTimeForInfo = std::chrono::seconds(1);
+  auto served = served_tls(listener, Handshake::after_info, kTimeForInfo);
+  const bool has_no_tls = !served && served.error().code == ErrorCode::refused;
+  return served || has_no_tls ? served : served_tls(listener, Handshake::first);
+}
+
+bool Certificate::covers(const std::string& host) const {
+  const auto name = base::lower(host);
+  const auto dot = name.find('.');
+  return std::ranges::any_of(hosts, [&](const std::string& entry) {
+    const auto san = base::lower(entry.substr(entry.find(':') + 1));
+    if (entry.starts_with("DNS:"))
+      return san == name || (dot != std::string::npos && san == "*" + name.substr(dot));
+    return !plan::Address{name}.has_host_name() && is_same_host(san, name);
+  });
 }
 
 std::optional<std::string> exchange_over_tls(

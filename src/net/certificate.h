@@ -25,6 +25,9 @@ struct Certificate {
   std::set<std::string> purposes = {};  // "serverAuth" and/or "clientAuth"; defaults to both
   std::set<std::string> hosts = {};     // SANs, e.g. "DNS:nats.example", "IP Address:10.0.0.1"
 
+  // Returns whether one of the SANs matches a host name or IP address. Source: RFC 9525, section 6.
+  bool covers(const std::string& host) const;
+
   bool operator==(const Certificate&) const = default;
 };
 
@@ -64,6 +67,9 @@ base::Result<ServedTls> served_tls(const plan::Address& listener,
 base::Result<ServedTls> served_tls(const base::Descriptor& socket,
                                    Handshake handshake,
                                    base::nanoseconds timeout = kHandshakeTimeout);
+
+// Calls served_tls() for a client port that uses TLS, with either order of INFO and handshake.
+base::Result<ServedTls> served_client_tls(const plan::Address& listener);
 
 // Performs one exchange with a TLS-first listener, without verifying its certificate. Reads the
 // server's first line, sends `respond(line)`, and returns the server's reply. Returns nullopt if

@@ -33,21 +33,6 @@ std::uint32_t parse_hex(std::string_view text) {
   return value;
 }
 
-// /proc prints each 32-bit word of an address as a number in host byte order, so its bytes in
-// memory are the address.
-std::string parse_hex_address(std::string_view digits) {
-  std::array<unsigned char, 16> bytes{};
-  for (std::size_t word = 0; word * 8 < digits.size() && word < 4; ++word) {
-    const auto value = parse_hex(digits.substr(word * 8, 8));
-    std::memcpy(bytes.data() + word * 4, &value, 4);
-  }
-  char text[INET6_ADDRSTRLEN] = {};
-  ::inet_ntop(digits.size() == 8 ? AF_INET : AF_INET6, bytes.data(), text, sizeof text);
-  std::string host = text;
-  constexpr std::string_view kMapped = "::ffff:";
-  return host.starts_with(kMapped) ? host.substr(kMapped.size()) : host;
-}
-
 std::vector<std::string> split_words(std::string_view line) {
   std::istringstream in{std::string(line)};
   return {std::istream_iterator<std::string>(in), std::istream_iterator<std::string>()};
@@ -96,6 +81,21 @@ std::set<std::string> interface_addresses() {
 
 }  // namespace
 
+// /proc prints each 32-bit word of an address as a number in host byte order, so its bytes in
+// memory are the address.
+std::string parse_hex_address(std::string_view digits) {
+  std::array<unsigned char, 16> bytes{};
+  for (std::size_t word = 0; word * 8 < digits.size() && word < 4; ++word) {
+    const auto value = parse_hex(digits.substr(word * 8, 8));
+    std::memcpy(bytes.data() + word * 4, &value, 4);
+  }
+  char text[INET6_ADDRSTRLEN] = {};
+  ::inet_ntop(digits.size() == 8 ? AF_INET : AF_INET6, bytes.data(), text, sizeof text);
+  std::string host = text;
+  constexpr std::string_view kMapped = "::ffff:";
+  return host.starts_with(kMapped) ? host.substr(kMapped.size()) : host;
+}
+
 std::vector<Listener> parse_listeners(const std::string& text) {
   std::vector<Listener> result;
   for (const auto& line : base::split(text, '\n')) {
@@ -129,6 +129,15 @@ bool is_own_host(const std::string& host) {
   return std::ranges::any_of(numeric_hosts(host), [](const std::string& address) {
     return address.starts_with("127.") || address == "0.0.0.0" || address == "::" ||
            interface_addresses().contains(address);
+  });
+}
+
+bool is_same_host(const std::string& one, const std::string& other) {
+  if (one.empty() || other.empty()) return false;
+  if (base::lower(one) == base::lower(other)) return true;
+  const auto addresses = numeric_hosts(one);
+  return !addresses.empty() && std::ranges::any_of(numeric_hosts(other), [&](const auto& address) {
+    return addresses.contains(address);
   });
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 // Lists this host's TCP listeners, from /proc/net/tcp and /proc/net/tcp6.
@@ -27,11 +28,17 @@ struct Listener {
 //    0: 0100007F:107E 00000000:0000 0A ... 12345
 std::vector<Listener> parse_listeners(const std::string& text);
 
+// Converts an IPv4 or IPv6 address from that format: "0100007F" -> "127.0.0.1".
+std::string parse_hex_address(std::string_view digits);
+
 std::vector<Listener> all_listeners();
 
 // Returns whether an address or name refers to this host: loopback, 0.0.0.0, or a local interface
 // address. Blocks during name resolution.
 bool is_own_host(const std::string& host);
+
+// Returns whether two addresses or names have an IP address in common. Blocks during name resolution.
+bool is_same_host(const std::string& one, const std::string& other);
 
 // Returns the PID of the local process that is listening on a TCP address. Prefers a listener bound
 // to that exact address over a wildcard listener.

@@ -155,7 +155,10 @@ bool may_need_other_handshake(natsStatus status, Handshake tried, std::size_t se
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" natsStatus nats_Dial(
     const char* host, int port, std::int64_t timeout_ms, int* socket, char** tls_name) {
-  const plan::Address address{host, port};
+  const std::string_view written = host;  // an IPv6 address keeps its brackets
+  const plan::Address address{
+      std::string(written.starts_with('[') ? written.substr(1, written.size() - 2) : written),
+      port};
   auto dialed = dial(address, base::milliseconds(timeout_ms));
   if (!dialed) {
     if (dialed.error().code != ErrorCode::refused) dial_failure = dialed.error().what;

@@ -15,13 +15,14 @@ namespace net {
 
 namespace {
 
-struct LearnedNames {
+struct ServerNames {
   std::mutex mutex;
-  std::map<std::string, std::string> by_address;
+  std::map<std::string, std::string> given;  // both by address
+  std::map<std::string, std::string> learned;
 };
 
-LearnedNames& learned_names() {
-  static LearnedNames all;
+ServerNames& server_names() {
+  static ServerNames all;
   return all;
 }
 
@@ -42,20 +43,29 @@ std::string name_matching(const std::string& name) {
 }  // namespace
 
 std::string server_name(const plan::Address& address) {
-  auto& learned = learned_names();
-  const std::lock_guard guard(learned.mutex);
-  const auto at = learned.by_address.find(address.text());
-  return at == learned.by_address.end() ? without_zone(address.host) : at->second;
+  auto& all = server_names();
+  const std::lock_guard guard(all.mutex);
+  for (const auto* names : {&all.given, &all.learned}) {
+    if (const auto at = names->find(address.text()); at != names->end()) return at->second;
+  }
+  return without_zone(address.host);
+}
+
+void expect_server_name(const plan::Address& address, const std::string& name) {
+  auto& all = server_names();
+  const std::lock_guard guard(all.mutex);
+  all.given[address.text()] = name;
 }
 
 bool learn_server_name(const plan::Address& address, Handshake handshake) {
+  auto& all = server_names();
+  if (const std::lock_guard guard(all.mutex); all.given.contains(address.text())) return false;
   const auto socket = dial_through_tunnel(address);
   if (!socket) return false;
   const auto names = names_in(served_tls(*socket, handshake));
   if (names.empty()) return false;
-  auto& learned = learned_names();
-  const std::lock_guard guard(learned.mutex);
-  learned.by_address[address.text()] = name_matching(names.front());
+  const std::lock_guard guard(all.mutex);
+  all.learned[address.text()] = name_matching(names.front());
   return true;
 }
 

@@ -6,9 +6,10 @@
 
 #include <string>
 
-// Returns the name to verify a server's certificate against when the plan does not set `tls_name`.
+// Keeps the name to verify each server's certificate against when the plan does not set
+// `auth.tls_name`.
 //
-// The default is the host part of the address, but a certificate may list only a Service or load
+// A name that was given for the server (plan::Node::tls_name) always applies. Otherwise, the default is the host part of the address, but a certificate may list only a Service or load
 // balancer name. A tunnel terminates on the server's host or in its Pod, and is authenticated by
 // ssh or Kubernetes. The certificate seen through a tunnel is therefore the server's own, and its
 // name can be trusted. The signature is verified in either case.
@@ -17,6 +18,9 @@
 namespace net {
 
 std::string server_name(const plan::Address& address);
+
+// Sets the name for this address. learn_server_name() does not replace it.
+void expect_server_name(const plan::Address& address, const std::string& name);
 
 // Fetches the server's certificate through the authenticated ssh or Kubernetes tunnel, and
 // remembers its host name for later TLS verification. Call this after a host name mismatch. Returns

@@ -39,6 +39,7 @@ class FileCheck {
     const auto error = find_read_error(file);
     if (!error.empty())
       return add(path, error, "relative paths are resolved against the plan's directory");
+    if (file.extension() == ".gz" || file.extension() == ".tgz") return;  // checked when unpacked
     if (::access(file.c_str(), X_OK) != 0) {
       return add(path,
                  fmt::format("{} is not executable", file.string()),

@@ -348,6 +348,10 @@ const MapSchema<Node>& node_map() {
                 "Whether the `monitor` address uses HTTPS; the certificate is verified against "
                 "`auth.ca`"),
       key<Node>("monitor_path", &Node::monitor_path, text_value(), "The server's `http_base_path`"),
+      key<Node>("tls_name",
+                &Node::tls_name,
+                text_value(),
+                "Host name to expect in this server's certificate, unless `auth.tls_name` is set"),
       key<Node>("config", &Node::config, path_value(), "Server config file"),
       key<Node>("args",
                 &Node::args,
@@ -391,7 +395,7 @@ const MapSchema<TempNode>& temp_node_map() {
 
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
-          row.name == "pid_file" || row.name.starts_with("monitor_"))
+          row.name == "pid_file" || row.name == "tls_name" || row.name.starts_with("monitor_"))
         continue;
       row.need = Need::optional;
       if (row.name == "name") row.description = "Name of the server; default temp";

@@ -21,6 +21,15 @@ bool Address::is_loopback() const {
   return base::lower(host) == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
+bool Address::is_wildcard() const {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
+bool Address::has_host_name() const {
+  return host.find_first_not_of("0123456789.") != std::string::npos &&
+         host.find(':') == std::string::npos;
+}
+
 base::Result<Address> parse_address(std::string_view text) {
   const auto bad = [&] {
     return base::Error(

@@ -26,6 +26,8 @@ struct Address {
 
   std::string text() const;
   bool is_loopback() const;
+  bool is_wildcard() const;    // stands for all interfaces, as does an empty host
+  bool has_host_name() const;  // the host is a name, and not an IP address
 
   explicit operator bool() const { return port != 0; }
 
@@ -182,6 +184,9 @@ struct Node {
   std::optional<Release> release = {};
   bool monitor_tls = false;       // `monitor` is the server's `https` port
   std::string monitor_path = {};  // the server's http_base_path, such as "/nats"
+  // The name that the server's certificate must cover, unless Auth::tls_name is set. If both are
+  // empty, net/server_name.h chooses it.
+  std::string tls_name = {};
 
   // Returns the base URL of the monitoring endpoints, such as "https://h1:8222/nats".
   std::string monitor_url() const;

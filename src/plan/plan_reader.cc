@@ -170,6 +170,9 @@ ReadPlan parse_plan_text(const fs::path& file,
     yaml.add_problem("missing key 'discover' or 'nodes'",
                      "for example discover: { ssh: [h1, h2, h3] }");
   if (plan.temp_node) complete_temp_node(plan, source.locations, discovered.temp_node);
+  // The temporary node presents the certificate of the member that it copies.
+  if (const auto* copied = plan.temp_node ? plan.find(plan.temp_node->copy_from) : nullptr)
+    plan.temp_node->node.tls_name = copied->tls_name;
   check_after_reading(plan, source.locations, problems);
   separate_excluded_nodes(plan);
   return {std::move(plan), std::move(source.locations), std::move(source.discovery)};

@@ -146,8 +146,8 @@ const MapSchema<Release>& release_map() {
       key<Release>("binary",
                    &Release::binary,
                    path_value(),
-                   "Server binary, for nodes that are not containers; default: the official binary "
-                   "of this version, which natsctl downloads"),
+                   "Server binary or official .tar.gz archive, for nodes that are not containers; "
+                   "default: the official binary of this version, which natsctl downloads"),
       key<Release>("sha256",
                    &Release::sha256,
                    digest_value(),

@@ -40,7 +40,7 @@ struct Installation {
   std::vector<std::string> command = {};  // complete command line; empty if the process is unknown
   plan::fs::path binary = {};             // symbolic links are resolved
   plan::fs::path working_directory = {};
-  std::vector<plan::Address> listeners = {};  // set only by inspect_local_server()
+  std::vector<plan::Address> listeners = {};  // of a process; a wildcard is replaced by `host`
   // The OS user that owns the server process. Empty if that user is root or natsctl's own user, or
   // if the server runs in a container or Pod.
   std::string user = {};
@@ -48,7 +48,7 @@ struct Installation {
   // The path of the server's config file if natsctl started the server as a temporary node;
   // otherwise empty.
   plan::fs::path temp_node_config = {};
-  std::string host = {};    // host address; if empty, the monitoring host is used
+  std::string host = {};    // the name or address at which natsctl reached the host
   std::set<int> busy = {};  // TCP ports in use on the host; remote hosts only
 
   // The next three fields apply only to containers and Pods. They hold the host address of each

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/injected.h"
 #include "net/dialer.h"
+#include "net/server_name.h"
 #include "platform/hosts.h"
 #include "platform/platform_table.h"
 
@@ -20,6 +21,10 @@ void add_routes(const plan::Node& node) {
     auto route = platform_of(node.executor).route(node.executor, address.host);
     if (!route.id.empty())
       net::add_route(net::with_host_zone(address, node.executor).host, std::move(route));
+  }
+  for (const auto& address : {node.client, node.monitor}) {
+    if (address && !node.tls_name.empty())
+      net::expect_server_name(net::with_host_zone(address, node.executor), node.tls_name);
   }
 }
 

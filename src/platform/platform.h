@@ -59,8 +59,8 @@ Traits traits_of(const plan::ExecutorSpec& spec);
 bool uses_pod_template(const plan::Node& node);
 bool uses_pod_template(const plan::Plan& plan);
 
-// Tells the dialer (net/dialer.h) how to reach the node's addresses, for example through ssh.
-// Unrelated to NATS cluster routes. Idempotent. No I/O.
+// Tells the dialer (net/dialer.h) how to reach the node's addresses, for example through ssh, and
+// which name its certificate must have. Unrelated to NATS cluster routes. Idempotent. No I/O.
 void add_routes(const plan::Node& node);
 
 // Creates the executor for the node's platform. Also tells the dialer (net/dialer.h) how to connect

@@ -64,13 +64,4 @@ Result<std::string> version_of(const std::filesystem::path& binary, const std::s
   return std::string(text.substr(marker + 3));
 }
 
-Result<plan::Release> release_of_temp(const plan::Plan& plan) {
-  if (!plan.temp_node) return plan.release;
-  if (plan.temp_node->binary.empty()) return plan.release_of(plan.temp_node->node);
-  plan::Release release;
-  release.binary = plan.temp_node->binary;
-  release.version = TRY(version_of(release.binary));
-  return release;
-}
-
 }  // namespace release

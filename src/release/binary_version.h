@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/result.h"
-#include "plan/plan.h"
 
 #include <filesystem>
 #include <string>
@@ -20,9 +19,5 @@ std::string architecture_of(const std::filesystem::path& binary);
 // accepted that risk (invariant I30).
 base::Result<std::string> version_of(const std::filesystem::path& binary,
                                      const std::string& sha256 = {});
-
-// Returns the release that the temporary node runs: `temp_node.binary` if set, otherwise the
-// release chosen by complete_releases().
-base::Result<plan::Release> release_of_temp(const plan::Plan& plan);
 
 }  // namespace release

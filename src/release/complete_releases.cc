@@ -2,6 +2,8 @@
 #include "release/complete_releases.h"
 
 #include "base/digest.h"
+#include "net/dialer.h"
+#include "net/port_check.h"
 #include "plan/image_reference.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -158,9 +160,9 @@ bool can_borrow_binary(const plan::Plan& plan,
   const auto* neighbor = platform::neighbor_of_temp_node(plan);
   if (!neighbor || !plan.release.sha256.empty()) return false;
   const auto* own = now.find(temp.name);
-  const auto* sample = now.find(neighbor->name);
-  if (!sample || !sample->varz) return true;  // the neighbor's host may be rebooting
-  return (own && own->varz) || sample->varz->version == plan.release.version;
+  const auto version = running_version(*neighbor, now);
+  // A neighbor that does not respond may be rebooting.
+  return version.empty() || version == plan.release.version || (own && own->varz);
 }
 
 // The nodes of one platform.
@@ -192,6 +194,50 @@ findings::Finding download_failure(const Error& error) {
                                "Use https, or pin the binary with release.sha256.");
 }
 
+Result<plan::Release> release_of_temp(const plan::Plan& plan) {
+  if (!plan.temp_node) return plan.release;
+  if (plan.temp_node->binary.empty()) return plan.release_of(plan.temp_node->node);
+  plan::Release release;
+  release.binary = plan.temp_node->binary;
+  release.version = TRY(version_of(release.binary));
+  return release;
+}
+
+Result<std::string> stage_temp_node(const plan::Plan& plan,
+                                    const cluster::Snapshot& now,
+                                    platform::Executors& executors) {
+  const auto& node = plan.temp_node->node;
+  const auto release = TRY(release_of_temp(plan));
+  const auto* neighbor =
+      is_complete(release, node) ? nullptr : platform::neighbor_of_temp_node(plan);
+  if (auto version = neighbor ? running_version(*neighbor, now) : ""; !version.empty()) {
+    const auto facts = TRY(executors.at(neighbor->name)->facts());
+    if (!facts.running)
+      return Error(ErrorCode::not_found, neighbor->name + ": no server is running");
+    TRY(platform::stage_binary_of_process(node, facts.running->id, version));
+    return version;
+  }
+
+  auto& executor = *executors.at(node.name);
+  auto staged = stage(executor, release, node);
+  // A previous temporary node may have left another binary of the same version.
+  if (!staged && staged.error().code == ErrorCode::refused) {
+    TRY(executor.forget());
+    staged = stage(executor, release, node);
+  }
+  TRY(staged);
+  return release.version;
+}
+
+std::string running_version(const plan::Node& node, const cluster::Snapshot& now) {
+  constexpr auto kInfoTimeout = std::chrono::seconds(2);
+  if (const auto* sample = now.find(node.name); sample && sample->varz)
+    return sample->varz->version;
+  if (node.monitor) return {};
+  const auto info = net::fetch_server_info(net::client_address(node), kInfoTimeout);
+  return info ? info->version : "";
+}
+
 bool is_complete(const plan::Release& release, const plan::Node& node) {
   return platform::traits_of(node.executor).uses_images
              ? !release.image.empty()
@@ -207,9 +253,8 @@ findings::Findings complete_releases(plan::Plan& plan,
   std::map<std::string, plan::Node*> incomplete;
   std::vector<const plan::Node*> inspected;
   for (auto* node : nodes_with_release(plan, who)) {
-    const auto* sample = now.find(node->name);
-    const bool runs_it = sample && sample->varz && sample->varz->version == plan.release.version;
-    if (runs_it || is_complete(plan.release_of(*node), *node) || !executors.contains(node->name))
+    if (is_complete(plan.release_of(*node), *node) || !executors.contains(node->name) ||
+        running_version(*node, now) == plan.release.version)
       continue;
     if (!plan.is_member(node->name) && can_borrow_binary(plan, *node, now)) continue;
     incomplete[node->name] = node;

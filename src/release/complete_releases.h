@@ -7,6 +7,7 @@
 #include "platform/executor.h"
 #include "release/release_download.h"
 
+// Decides where the binary or image of each server comes from, including the temporary node's.
 namespace release {
 
 extern const findings::Kind kReleaseUnavailable;
@@ -41,6 +42,20 @@ findings::Findings complete_releases(plan::Plan& plan,
                                      platform::Executors& executors,
                                      const DownloadOptions& options = {},
                                      ReleaseFor who = ReleaseFor::all);
+
+// Returns the release that the temporary node runs: `temp_node.binary` if set, otherwise the
+// release chosen by complete_releases().
+base::Result<plan::Release> release_of_temp(const plan::Plan& plan);
+
+// Makes that release available on the temporary node. If complete_releases() chose none, copies the
+// binary of the member on the same host. Returns the version.
+base::Result<std::string> stage_temp_node(const plan::Plan& plan,
+                                          const cluster::Snapshot& now,
+                                          platform::Executors& executors);
+
+// Returns the version that a node runs, or an empty string if it does not respond. A node that has
+// no monitoring port and no sample is asked on its client port.
+std::string running_version(const plan::Node& node, const cluster::Snapshot& now);
 
 // Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);

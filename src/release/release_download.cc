@@ -6,6 +6,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/process.h"
+#include "base/shell.h"
 #include "base/tar.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -15,13 +16,19 @@
 #include "platform/version_line.h"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
+#include <cerrno>
+#include <fstream>
 #include <mutex>
 #include <optional>
+#include <regex>
 #include <set>
+#include <system_error>
 
 #include <fmt/core.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 namespace release {
 
@@ -136,6 +143,29 @@ std::vector<nats::Version> tags_in(const std::string& text) {
   return {versions.begin(), versions.end()};
 }
 
+Result<void> store(const fs::path& file,
+                   const std::string& text,
+                   base::FileMode mode = base::FileMode::shared) {
+  auto stored = base::create_directory(file.parent_path());
+  if (stored) stored = base::write_file(file, text, mode);
+  if (stored) return {};
+  return Error(
+      ErrorCode::io,
+      stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to a different directory");
+}
+
+// Returns the binary in an official archive of any version and platform.
+Result<base::TarFile> find_binary_in(const std::string& archive) {
+  static const std::regex path("nats-server-v[0-9][0-9A-Za-z.+_-]*/nats-server");
+  const auto tar = platform::gunzip(archive, kMaxArchive);
+  if (tar.empty()) return Error(ErrorCode::invalid, "the archive is damaged; copy it again");
+  auto binary =
+      base::read_tar(tar, [](const std::string& name) { return std::regex_match(name, path); });
+  if (binary && binary->link.empty()) return binary;
+  return Error(ErrorCode::invalid,
+               "this is not an official nats-server archive; unpack it, and specify the binary");
+}
+
 // Fetches one version for one platform into the cache.
 class Fetch {
  public:
@@ -161,7 +191,7 @@ class Fetch {
  private:
   Error download_error(ErrorCode code, const std::string& reason) const {
     return {code,
-            fmt::format("nats-server {} for {}: {}; alternatively, supply the binary (--binary, "
+            fmt::format("nats-server {} for {}: {}; alternatively, supply the archive (--binary, "
                         "release.binary), use a mirror ($NATSCTL_RELEASE_MIRROR, release.mirror), "
                         "or put {} and {} in {}",
                         version_,
@@ -266,20 +296,9 @@ class Fetch {
     return binary;
   }
 
-  Result<void> store(const fs::path& file,
-                     const std::string& text,
-                     base::FileMode mode = base::FileMode::shared) const {
-    auto stored = base::create_directory(file.parent_path());
-    if (stored) stored = base::write_file(file, text, mode);
-    if (stored) return {};
-    return Error(
-        ErrorCode::io,
-        stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to a different directory");
-  }
-
   Result<ReleaseBinary> unpack(const std::string& archive) const {
-    const auto binary = base::read_tar(platform::gunzip(archive, kMaxArchive), files_.binary);
-    if (!binary)
+    const auto binary = find_binary_in(archive);
+    if (!binary || binary->name != files_.binary)
       return download_error(ErrorCode::protocol,
                             url(files_.archive) + " does not contain " + files_.binary);
 
@@ -329,6 +348,47 @@ Platform this_platform() {
   utsname system{};
   ::uname(&system);
   return {base::lower(system.sysname), platform::go_arch(system.machine)};
+}
+
+Result<SuppliedBinary> open_supplied_binary(const fs::path& file, const std::string& sha256) {
+  const auto invalid = [&](const std::string& what) {
+    return Error(ErrorCode::invalid, file.string() + ": " + what);
+  };
+  constexpr const char* kRemedy = "; specify a nats-server binary, or an official .tar.gz archive";
+  std::array<char, 4> start{};
+  if (!std::ifstream(file, std::ios::binary).read(start.data(), start.size())) {
+    const bool is_readable = ::access(file.c_str(), R_OK) == 0;
+    return invalid((is_readable ? "not a binary" : std::generic_category().message(errno)) +
+                   kRemedy);
+  }
+
+  const std::string_view magic(start.data(), start.size());
+  if (!magic.starts_with("\x1f\x8b")) {  // Source: RFC 1952
+    // nats-server is also released as .zip, .deb and .rpm.
+    if (magic == "PK\3\4" || magic == "!<ar" || magic == "\xed\xab\xee\xdb")
+      return invalid(std::string("not a Linux binary") + kRemedy);
+    if (::access(file.c_str(), X_OK) != 0)
+      return invalid("not executable; run chmod +x " + base::shell_word(file.string()));
+    return SuppliedBinary{fs::absolute(file), sha256};
+  }
+
+  const auto archive = TRY(base::read_file(file));
+  const auto binary = find_binary_in(archive);
+  if (!binary) return invalid(binary.error().what);
+  const auto digest = base::sha256(binary->text);
+  if (!sha256.empty() && sha256 != digest && sha256 != base::sha256(archive))
+    return invalid("release.sha256 is neither the checksum of this archive nor that of its binary");
+
+  // nats-server-v2.14.7-linux-amd64/nats-server
+  auto version = binary->name.substr(std::string_view("nats-server-v").size());
+  const auto os = version.rfind("-linux-");
+  if (os == std::string::npos)
+    return invalid("not built for Linux; specify the archive for the servers' platform");
+  version.erase(os);
+  const auto unpacked = cache_directory() / "archives" / digest / "nats-server";
+  if (const auto cached = base::sha256_of_file(unpacked); !cached || *cached != digest)
+    TRY(store(unpacked, binary->text, base::FileMode::executable));
+  return SuppliedBinary{unpacked, digest, version};
 }
 
 Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options) {

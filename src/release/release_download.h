@@ -69,6 +69,20 @@ base::Result<ReleaseBinary> fetch_release(const std::string& version,
                                           const Platform& platform,
                                           const DownloadOptions& options = {});
 
+// A binary that the operator has supplied.
+struct SuppliedBinary {
+  std::filesystem::path file;  // absolute path of the executable
+  std::string sha256 = {};     // the checksum that it must have; empty: not pinned
+  std::string version = {};    // as named in the archive; empty if there was none
+};
+
+// Returns the binary for `file`, which is either that binary or an official archive. An archive is
+// unpacked into the cache. `sha256` pins either the binary or the archive, and may be empty. Runs
+// nothing. The error names the file and a remedy; its code is ErrorCode::invalid unless the cache
+// cannot be written.
+base::Result<SuppliedBinary> open_supplied_binary(const std::filesystem::path& file,
+                                                  const std::string& sha256 = {});
+
 // Returns the stable releases available from the mirror, oldest first. The mirror's base URL must
 // serve text containing names like v2.14.7, such as a directory index. Fails with ErrorCode::io
 // otherwise.

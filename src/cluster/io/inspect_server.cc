@@ -34,11 +34,7 @@ Inspection inspect_server(const plan::Node& node,
   const auto* sample = now.find(node.name);
   if (sample == nullptr || !sample->varz || !sample->varz->tls_required) return inspection;
 
-  // /varz does not show `handshake_first`. Such a server sends nothing before the handshake.
-  constexpr auto kTimeForInfo = std::chrono::seconds(1);
-  const auto address = net::client_address(node);
-  auto served = net::served_tls(address, net::Handshake::after_info, kTimeForInfo);
-  if (!served) served = net::served_tls(address, net::Handshake::first);
+  const auto served = net::served_client_tls(net::client_address(node));
   if (served && !served->certificate.is_current)
     inspection.invalid_certificate = served->certificate.expires_at;
   return inspection;

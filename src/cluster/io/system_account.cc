@@ -160,9 +160,10 @@ Result<void> SystemAccount::verify() {
   const bool no_responses =
       responses ? responses->empty() : responses.error().code == ErrorCode::not_found;
   if (no_responses) {
-    return Error(ErrorCode::refused,
-                 "authenticated, but no server responded to system account requests; set "
-                 "`system_auth` to a user in the servers' system account");
+    return Error(
+        ErrorCode::refused,
+        "authenticated, but no server responded to system account requests; specify a user in the "
+        "servers' system account with --system-user or --system-creds (`system_auth` in a plan)");
   }
   if (!responses) return std::move(responses).error();
   return {};

@@ -23,6 +23,13 @@ std::string request_name(MonitoringEndpoint endpoint) {
   return boost::to_upper_copy(std::string(endpoint_name(endpoint)));
 }
 
+// For a NATS connection, ErrorCode::refused is a TLS or authentication error. For a
+// MonitoringClient, it would mean that the server is not running.
+Error to_monitoring_error(Error error) {
+  if (error.code == ErrorCode::refused) error.code = ErrorCode::io;
+  return error;
+}
+
 }  // namespace
 
 SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node node)
@@ -33,13 +40,18 @@ SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node
 Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
                                              const Json& options,
                                              base::nanoseconds timeout) {
+  const auto ask = [&](const std::string& id) -> Result<Json> {
+    auto response = system_.request_server(id, request_name(endpoint), options, timeout);
+    if (!response) return to_monitoring_error(response.error());
+    return response;
+  };
   const auto id = TRY(find_server(timeout));
-  auto response = system_.request_server(id, request_name(endpoint), options, timeout);
+  auto response = ask(id);
   if (response || response.error().code != ErrorCode::not_found) return response;
   // The process has exited. Another server may have its name by now.
   const auto successor = TRY(find_server(timeout, id));
   if (endpoint != MonitoringEndpoint::varz) return unresponsive_error();
-  return system_.request_server(successor, request_name(endpoint), options, timeout);
+  return ask(successor);
 }
 
 Result<std::string> SystemMonitoringClient::find_server(base::nanoseconds timeout,
@@ -52,7 +64,7 @@ Result<std::string> SystemMonitoringClient::find_server(base::nanoseconds timeou
   remember({});
   const auto server = system_.find(node_.name, timeout);
   if (server) return remember(server->id);
-  if (server.error().code != ErrorCode::not_found) return server.error();
+  if (server.error().code != ErrorCode::not_found) return to_monitoring_error(server.error());
   // An unnamed server is identified through its client port.
   const auto info = net::fetch_server_info(net::client_address(node_), kPortTimeout);
   if (!info || info->server_name != info->server_id) return unresponsive_error();

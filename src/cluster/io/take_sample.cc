@@ -83,6 +83,21 @@ Result<AuthResults> fetch_auth_results(MonitoringClient& server) {
   return auth_results;
 }
 
+// A standalone server has no Raft groups, but lists itself as each leader. Without a server_name, it
+// uses its ID, which is not the name of its node. Verified with 2.12.15.
+void remove_groups_of_unnamed_server(nats::Jsz& jsz) {
+  const auto remove = [&](std::optional<nats::RaftGroup>& group) {
+    if (group && !jsz.server_id.empty() && group->leader == jsz.server_id) group.reset();
+  };
+  for (auto& account : jsz.account_details) {
+    for (auto& stream : account.stream_detail) {
+      remove(stream.cluster);
+      for (auto& consumer : stream.consumer_detail)
+        remove(consumer.cluster);
+    }
+  }
+}
+
 // Fetches all pages and merges them into one response.
 Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout) {
   nats::Jsz result;
@@ -320,6 +335,7 @@ class Poll {
     const auto groups = static_cast<std::int64_t>(data->jsz.streams + data->jsz.consumers);
     const auto interval = std::max(kJszIntervalPerGroup * groups, effort * kJszIdleFactor);
     sort_by_name(data->jsz);
+    remove_groups_of_unnamed_server(data->jsz);
     // Recount direct gets only on a healthy server. A starting server has not subscribed yet.
     const auto last = history_.direct_gets_counted;
     const bool is_due = !last || (started_ - *last >= kDirectGetInterval && sample_.healthz &&

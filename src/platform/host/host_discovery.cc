@@ -53,8 +53,8 @@ std::vector<plan::Address> listening_addresses(const DiscoveredProcess& server,
   std::vector<plan::Address> result;
   for (const auto* wildcard_host : {host.c_str(), "127.0.0.1"}) {
     for (const auto& listener : server.listens) {
-      const bool is_wildcard = listener.host.empty() || listener.host == "0.0.0.0";
-      const plan::Address address{is_wildcard ? wildcard_host : listener.host, listener.port};
+      const plan::Address address{listener.is_wildcard() ? wildcard_host : listener.host,
+                                  listener.port};
       if (!base::contains(result, address)) result.push_back(address);
     }
   }
@@ -74,6 +74,7 @@ Candidate candidate_of(const DiscoveredProcess& server,
                        .host = address,
                        .busy = server.busy_ports},
       .listens = listening_addresses(server, address)};
+  candidate.installation.listeners = candidate.listens;
   if (const auto owned = set_runner(candidate.installation, server.runner); !owned)
     candidate.problem = owned.error().what;
   if (server.binary.empty() && !server.runner.user.empty())
@@ -102,6 +103,7 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
     return Error(ErrorCode::not_found, "no systemd unit found");
   spec.host = host;
   model.host = TRY(ssh_address(spec));
+  model.listeners.clear();
   const auto response =
       TRY(run_host_script(*net::ssh_transport(spec), spec, {"unit", spec.service}));
   const auto unit = SystemdUnit::read(spec.service, response.values("property"));
@@ -123,7 +125,8 @@ Result<Installation> inspect_local_server(const plan::Address& listens) {
 
   Installation installation{.command = base::read_command_line(*pid),
                             .binary = base::read_binary_path(*pid),
-                            .working_directory = base::read_working_directory(*pid)};
+                            .working_directory = base::read_working_directory(*pid),
+                            .host = listens.host};
   const auto sockets = net::read_sockets(*pid);
   for (const auto& listener : net::all_listeners()) {
     if (sockets.contains(listener.inode))

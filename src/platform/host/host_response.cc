@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "net/listeners.h"
 #include "platform/go_arch.h"
 
 #include <algorithm>
@@ -39,16 +40,6 @@ Socket parse_listener(const std::string& line) {
   if (colon == std::string::npos || space == std::string::npos) return {};
   return {number_or_zero<int>(std::string_view(line).substr(colon + 1, space - colon - 1), 16),
           line.substr(space + 1)};
-}
-
-// "0100007F" -> "127.0.0.1". For IPv6, returns only whether it means all interfaces.
-std::string parse_kernel_address(const std::string& digits) {
-  if (digits.size() != 8)
-    return digits.find_first_not_of('0') == std::string::npos ? "0.0.0.0" : std::string();
-  const in_addr address{number_or_zero<std::uint32_t>(digits, 16)};
-  char text[INET_ADDRSTRLEN] = {};
-  ::inet_ntop(AF_INET, &address, text, sizeof text);
-  return text;
 }
 
 // DIR/releases/2.10.27/nats-server -> 2.10.27
@@ -180,7 +171,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
       server.busy_ports.insert(listener.port);
       if (!base::contains(sockets, listener.inode)) continue;
       server.listens.push_back(
-          {parse_kernel_address(line.substr(0, line.find(':'))), listener.port});
+          {net::parse_hex_address(line.substr(0, line.find(':'))), listener.port});
     }
     servers.push_back(std::move(server));
   }

@@ -67,7 +67,7 @@ struct DiscoveredProcess {
   Runner runner;
   plan::fs::path home;           // home directory of natsctl's user on the host
   bool is_unprivileged = false;  // natsctl's user cannot become root or write to /var/lib/natsctl
-  std::vector<plan::Address> listens;  // hosts as in /proc: "0.0.0.0" for all interfaces
+  std::vector<plan::Address> listens;  // IP addresses: "0.0.0.0" or "::" for all interfaces
   std::set<int> busy_ports;            // ports with a listener on the host
 };
 

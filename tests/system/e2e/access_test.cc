@@ -120,6 +120,20 @@ TEST_SUITE("e2e: access") {
     site.check_upgraded_and_balanced(site.testbed.natsctl({"resume"}));
   }
 
+  TEST_CASE("without authentication, the temporary node accepts clients that send credentials") {
+    Tutorial site(true);
+    net::ConnectSettings with_user;
+    with_user.servers = {site.url("A")};
+    with_user.auth.user = "shop";
+    with_user.generated.password = "unused";
+    const auto client = net::NatsConnection::open(with_user);
+    REQUIRE(client);
+    REQUIRE(site.testbed.natsctl({"add-temp-node", site.testbed.plan()}).exit_code == 0);
+    with_user.servers = {site.url("C")};
+    CHECK(net::NatsConnection::open(with_user));
+    CHECK(site.testbed.natsctl({"remove-temp-node", site.testbed.plan()}).exit_code == 0);
+  }
+
   TEST_CASE("a client URL suffices to find servers without monitoring") {
     Tutorial site(false);
     const auto found = site.testbed.natsctl({"discover", site.url("A")});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/client_library.h"
 #include "cluster/io/poller.h"
+#include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "net/nats_connection.h"
 #include "tests/support/eventually.h"
@@ -128,6 +129,38 @@ TEST_SUITE("cluster: system monitoring client") {
       const auto& b = seen.nodes.at("B");
       return b.varz && b.varz->server_id != before && !b.refused;
     });
+  }
+
+  TEST_CASE("a server that rejects the credentials does not count as stopped") {
+    const ThreeServers servers(Release::real("2.10"), false);
+    cluster::Poller poller(base::current_clock(), servers.system("wrong"));
+    poller.add(node_of(*servers.servers[0], false));
+    const auto sample = poller.fetch().nodes.at("A");
+    CHECK(sample.error.find("rejected") != std::string::npos);
+    CHECK_FALSE(sample.refused);
+  }
+
+  TEST_CASE("a standalone server without a name leads its streams") {
+    const support::TempDir store;
+    const support::ServerProcess server({.release = Release::real("newest"),
+                                         .name = "",
+                                         .monitored = true,
+                                         .arguments = {"-js", "-sd", store.path()}});
+    const auto client =
+        net::NatsConnection::open({.servers = {net::client_url(node_of(server, true))},
+                                   .name = "shop",
+                                   .auth = {},
+                                   .events = {}});
+    REQUIRE((*client)->request("$JS.API.STREAM.CREATE.ORDERS", R"({"name":"ORDERS"})", 10s));
+    auto node = node_of(server, true);
+    node.name = "A";
+    cluster::Poller poller(base::current_clock());
+    poller.add(node);
+    const auto now = poller.fetch();
+    REQUIRE(now.nodes.at("A").varz->server_name == now.nodes.at("A").varz->server_id);
+    const auto groups = cluster::raft_groups(now);
+    REQUIRE(groups.size() == 1);
+    CHECK(groups.begin()->second.leader() != nullptr);
   }
 
   TEST_CASE("JetStream is seen through the system account as over HTTP") {

@@ -44,6 +44,28 @@ support::ServerSettings on_own_address(const std::string& name, int first_port) 
           .monitor_port = first_port + 3};
 }
 
+// A clustered server with the defaults: on all interfaces, and without a monitoring port.
+support::ServerSettings with_defaults(const std::string& name, int port, std::vector<int> routes) {
+  return {.release = support::Release::real("2.10"),
+          .name = name,
+          .clustered = true,
+          .cluster_name = "shop",
+          .routes = std::move(routes),
+          .arguments = {"-a", "0.0.0.0"},
+          .port = port,
+          .cluster_port = port + 1};
+}
+
+// Waits until discovery finds that many servers.
+discover::DiscoveredPlan discover_nodes(const discover::Request& request, std::size_t count) {
+  base::Result<discover::DiscoveredPlan> found = discover::DiscoveredPlan();
+  support::eventually("discovery finds the servers", [&] {
+    found = discover::discover_cluster(request);
+    return found && found->plan.nodes.size() == count;
+  });
+  return *found;
+}
+
 class InaccessibleHosts final : public platform::Hosts {
  public:
   std::unique_ptr<platform::Executor> make_executor(const plan::Node&) override { return nullptr; }
@@ -165,6 +187,111 @@ TEST_SUITE("discover: running servers") {
     CHECK(plan::is_watched_through_temp_node(found->plan));
   }
 
+  TEST_CASE("servers on all interfaces have the host at which one was reached, from any of them") {
+    support::in_own_network([] {
+      const support::ServerProcess seed(with_defaults("A", 4000, {}));
+      const support::ServerProcess b(with_defaults("B", 4010, {4001}));
+      const support::ServerProcess stranger(with_defaults("C", 4020, {}));
+      for (const auto* url : {"nats://localhost:4000", "nats://localhost:4010"}) {
+        const auto found = discover_nodes({.urls = {url}}, 2);
+        CHECK(found.plan.nodes[0].client.text() == "localhost:4000");
+        CHECK(found.plan.nodes[1].client.text() == "localhost:4010");
+        CHECK(found.missing.empty());
+      }
+      CHECK(discover_nodes({.urls = {"nats://0.0.0.0:4000"}}, 2).plan.nodes[1].client.text() ==
+            "127.0.0.1:4010");
+    });
+  }
+
+  TEST_CASE("servers that advertise a load balancer are reached where they listen") {
+    const auto settings = [](const std::string& name, std::vector<int> routes) {
+      return support::ServerSettings{
+          .release = support::Release::real("2.10"),
+          .name = name,
+          .config =
+              "client_advertise: \"nats.invalid:4222\"\n"
+              "accounts { SYS { users: [{ user: sys, password: pw }] } }\nsystem_account: SYS",
+          .clustered = true,
+          .cluster_name = "shop",
+          .routes = std::move(routes)};
+    };
+    const support::ServerProcess a(settings("A", {}));
+    const support::ServerProcess b(settings("B", {a.cluster_port()}));
+    const support::TempDir dir;
+    const auto found =
+        discover_nodes({.urls = {fmt::format("nats://127.0.0.1:{}", a.port())},
+                        .system_auth = {.user = "sys", .password = {.file = dir.file("pw", "pw")}}},
+                       2);
+    CHECK(found.plan.nodes[0].client == plan::Address{"127.0.0.1", a.port()});
+    CHECK(found.plan.nodes[1].client == plan::Address{"127.0.0.1", b.port()});
+  }
+
+  TEST_CASE("the host name in a URL is expected in certificates, and no other takes its place") {
+    const support::Authority authority;
+    std::string name = "localhost";
+    SUBCASE("the certificates have the name") {}
+    SUBCASE("they have another one") {
+      name = "other.example";
+    }
+    const auto certificate = authority.issue("server", "server", {}, name);
+    const auto settings = [&](const std::string& server, std::vector<int> routes) {
+      return support::ServerSettings{.release = support::Release::real("2.10"),
+                                     .name = server,
+                                     .config = authority.tls_block(certificate),
+                                     .clustered = true,
+                                     .cluster_name = "shop",
+                                     .routes = std::move(routes),
+                                     .monitored = true};
+    };
+    const support::ServerProcess a(settings("A", {}));
+    const support::ServerProcess b(settings("B", {a.cluster_port()}));
+    const auto from = [&](const std::string& host) {
+      return discover_nodes({.urls = {fmt::format("nats://{}:{}", host, a.port())},
+                             .auth = {.ca = authority.file()}},
+                            2)
+          .plan;
+    };
+    const auto plan = from("localhost");
+    CHECK(plan.nodes[0].tls_name == "localhost");
+    // Every certificate of the authority also covers 127.0.0.1, which is the default for B.
+    CHECK(plan.nodes[1].tls_name == (name == "localhost" ? name : ""));
+    CHECK(from("127.0.0.1").nodes[0].tls_name.empty());
+  }
+
+  TEST_CASE("a single server without monitoring gets an error that says how to enable it") {
+    const support::ServerProcess server({.release = support::Release::real("2.10")});
+    const auto found =
+        discover::discover_cluster({.urls = {fmt::format("nats://127.0.0.1:{}", server.port())}});
+    REQUIRE_FALSE(found);
+    CHECK(found.error().what.find("--http_port") != std::string::npos);
+  }
+
+  TEST_CASE("a client URL or a route without a server is missing, once for both") {
+    const int client = support::free_port();
+    const int route = support::free_port();
+    const support::ServerProcess a({.release = support::Release::real("2.10"),
+                                    .clustered = true,
+                                    .cluster_name = "shop",
+                                    .routes = {route},
+                                    .monitored = true});
+    discover::Request request{.urls = {fmt::format("nats://127.0.0.1:{}", a.port())},
+                              .purpose = discover::Purpose::status};
+    const auto missing = [&] { return discover::discover_cluster(request)->missing; };
+    using Missing = std::vector<discover::MissingServer>;
+    CHECK(missing() == Missing{{fmt::format("127.0.0.1:{}", route), "connection refused", true}});
+    request.urls.push_back(fmt::format("nats://127.0.0.1:{}", client));
+    CHECK(missing() == Missing{{fmt::format("127.0.0.1:{}", client), "connection refused"}});
+
+    const support::ServerProcess b({.release = support::Release::real("2.10"),
+                                    .name = "B",
+                                    .clustered = true,
+                                    .cluster_name = "shop",
+                                    .monitored = true,
+                                    .port = client,
+                                    .cluster_port = route});
+    CHECK(discover_nodes(request, 2).missing.empty());
+  }
+
   TEST_CASE("a missing server process is reported for a plan, but not for the status") {
     const support::ServerProcess server({.monitored = true});
     InaccessibleHosts hosts;
@@ -207,7 +334,8 @@ TEST_SUITE("discover: running servers") {
         .purpose = discover::Purpose::draft};
     const auto without = discover::discover_cluster(request);
     REQUIRE(without);
-    CHECK(without->down == std::vector{request.urls[1]});
+    CHECK(without->missing ==
+          std::vector<discover::MissingServer>{{request.urls[1], "connection refused"}});
     std::optional<support::ServerProcess> b;
     const base::ProgressScope progress([&](const std::string& sentence) {
       if (b || sentence.find(request.urls[1]) == std::string::npos) return;
@@ -222,6 +350,6 @@ TEST_SUITE("discover: running servers") {
     const auto with = discover::discover_cluster(request);
     REQUIRE(with);
     CHECK(with->plan.nodes.size() == 2);
-    CHECK(with->down.empty());
+    CHECK(with->missing.empty());
   }
 }

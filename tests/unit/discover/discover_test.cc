@@ -5,6 +5,7 @@
 #include "cluster/temp_node_access.h"
 #include "discover/down_members.h"
 #include "discover/membership.h"
+#include "discover/server_address.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "tests/support/server_config.h"
@@ -132,9 +133,9 @@ TEST_SUITE("discover: discover") {
     CHECK(plan->release.image.empty());
     CHECK(plan->release.binary.empty());
     CHECK_FALSE(plan->temp_node);  // it would be a plain process, and the plan has no binary
-    a.varz.host = "10.0.0.1";      // as reported with client_advertise
+    a.varz.host = "shop-a";        // as reported with client_advertise
     a.varz.port = 14222;
-    CHECK(discover::discover({a}, to()).plan.nodes[0].client.text() == "10.0.0.1:14222");
+    CHECK(discover::discover({a}, to()).plan.nodes[0].client.text() == "127.0.0.1:14222");
     auto discovery_options = to("2.10.29");
     discovery_options.binary = "/cluster/nats-server";
     CHECK(discover::discover({a}, discovery_options)
@@ -175,6 +176,22 @@ TEST_SUITE("discover: discover") {
     CHECK(plan.nodes[0].client.host == "gateway.example.net");
     CHECK(plan.nodes[0].route.host == "10.0.0.1");
     CHECK(plan.temp_node->node.client.host == "10.0.0.1");
+  }
+
+  TEST_CASE("a name that each host resolves to itself is replaced by the bound address") {
+    std::vector servers = {server("a", 0), server("b", 0)};
+    for (auto& one : servers) {
+      const auto host = "fdaa::" + one.varz.server_name;
+      one.varz.host = one.varz.cluster.addr = "fly-local-6pn";
+      one.installation.executor = {.type = "ssh", .host = one.varz.server_name};
+      one.installation.listeners = {{host, 4222}, {host, 6222}};
+    }
+    discover::settle_addresses(servers, {});
+    const auto plan = discover::discover(servers, to()).plan;
+    CHECK(plan.nodes[0].client.text() == "[fdaa::a]:4222");
+    CHECK(plan.nodes[1].route.text() == "[fdaa::b]:6222");
+    base::Problems problems;
+    CHECK(plan::parse_plan("/cluster/plan.yaml", plan::write_plan(plan), problems));
   }
 
   TEST_CASE("servers are one cluster only if something connects them") {

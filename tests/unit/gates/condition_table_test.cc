@@ -203,9 +203,15 @@ TEST_SUITE("gates: what conditions report") {
                     {{"a member still advertises it",
                       [](Scene& s) {
                         s.plan.temp_node->node.client = {"c", 1};
+                        s["A"].varz->connect_urls = {"a:1", "c:1"};
+                      },
+                      "A: still advertises c:1"},
+                     {"a member has no address of its own to replace the list with",
+                      [](Scene& s) {
+                        s.plan.temp_node->node.client = {"c", 1};
                         s["A"].varz->connect_urls = {"c:1"};
                       },
-                      "A: still advertises c:1"}});
+                      "met"}});
   }
 
   TEST_CASE_FIXTURE(Scene, "the comparison of users is unknown if a config cannot be read") {

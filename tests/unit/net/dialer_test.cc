@@ -5,6 +5,7 @@
 #include "cluster/io/http_monitoring_client.h"
 #include "net/nats_connection.h"
 #include "net/port_check.h"
+#include "net/server_name.h"
 #include "net/socket.h"
 #include "net/tunnel_process.h"
 #include "tests/support/certificates.h"
@@ -124,6 +125,33 @@ TEST_SUITE("net: the dialer") {
     CHECK(net::NatsConnection::open(settings));
     host.tunnel->failure = ErrorCode::io;
     CHECK_FALSE(net::NatsConnection::open(settings));
+  }
+
+  TEST_CASE("a name that was given for a server also applies through a tunnel") {
+    const support::Authority authority;
+    const auto certificate = authority.issue("server", "server", {}, "nats.shop.example");
+    const support::ServerProcess server({.config = authority.tls_block(certificate)});
+    const TunneledHost host(kBehindFirewall);
+    net::ConnectSettings settings;
+    settings.servers = {net::client_url(host.at(server.port()))};
+    settings.auth.ca = authority.file();
+    net::expect_server_name(host.at(server.port()), "other.example");
+    const auto wrong = net::NatsConnection::open(settings);
+    REQUIRE_FALSE(wrong);
+    CHECK(wrong.error().what.find("not for the name other.example") != std::string::npos);
+    net::expect_server_name(host.at(server.port()), "nats.shop.example");
+    CHECK(net::NatsConnection::open(settings));
+  }
+
+  TEST_CASE("a certificate covers its names, and a wildcard stands for one label") {
+    const net::Certificate certificate{
+        .sha256 = {},
+        .expires_at = {},
+        .hosts = {"DNS:*.shop.example", "DNS:NATS", "IP Address:0:0:0:0:0:0:0:1"}};
+    for (const auto* host : {"n1.shop.example", "nats", "::1"})
+      CHECK_MESSAGE(certificate.covers(host), host);
+    for (const auto* host : {"shop.example", "a.n1.shop.example", "localhost", "127.0.0.1", ""})
+      CHECK_FALSE_MESSAGE(certificate.covers(host), host);
   }
 
   TEST_CASE("a certificate for another name needs a tunnel or that name, and the right CA") {

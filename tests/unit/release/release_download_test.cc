@@ -262,6 +262,41 @@ TEST_SUITE("release: release downloads") {
     CHECK(downloads.server.downloads() == 2);  // SHA256SUMS and the archive
   }
 
+  TEST_CASE("a supplied archive is unpacked, and either checksum pins it") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", "linux-s390x");
+    const auto archive = downloads.server.file("v2.14.7/nats-server-v2.14.7-linux-s390x.tar.gz");
+    const auto binary = release::open_supplied_binary(archive);
+    REQUIRE(binary);
+    CHECK(binary->version == "2.14.7");
+    contains(base::run_command({{binary->file.string()}})->output, "v2.14.7");
+    CHECK(binary->sha256 == *base::sha256_of_file(binary->file));
+    CHECK(release::open_supplied_binary(binary->file)->file == binary->file);
+
+    CHECK(release::open_supplied_binary(archive, binary->sha256));
+    CHECK(release::open_supplied_binary(archive, *base::sha256_of_file(archive))->sha256 ==
+          binary->sha256);
+    CHECK_FALSE(release::open_supplied_binary(archive, base::sha256("other")));
+  }
+
+  TEST_CASE("a supplied file that is of no use gets an error that says why") {
+    Downloads downloads;
+    const support::TempDir dir;
+    const auto error_of = [](const std::filesystem::path& file) {
+      const auto binary = release::open_supplied_binary(file);
+      return binary ? "" : binary.error().what;
+    };
+    downloads.server.publish_script("2.14.7", "darwin-arm64");
+    const auto archive = downloads.server.file("v2.14.7/nats-server-v2.14.7-darwin-arm64.tar.gz");
+    contains(error_of(archive), "not built for Linux");
+    contains(error_of(dir.file("half.tar.gz", base::read_file(archive)->substr(0, 100))),
+             "damaged");
+    contains(error_of(dir.file("nats.zip", "PK\3\4 and more")), ".tar.gz");
+    contains(error_of(dir.file("nats-server", "#!/bin/sh\n")), "chmod +x");
+    contains(error_of(dir / "none"), "No such file");
+    contains(error_of(dir.path()), "not a binary");
+  }
+
   TEST_CASE("a version that is not a valid file name is rejected") {
     CHECK_FALSE(release::fetch_release("../2.14.7", release::this_platform()));
     CHECK_FALSE(release::fetch_release("", release::this_platform()));
