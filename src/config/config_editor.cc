@@ -52,18 +52,6 @@ void for_each_block(ConfigValue& value, const std::function<void(ConfigValue&)>&
   }
 }
 
-// Returns the URLs of a gateway or a leaf node remote, or those of a list of routes.
-std::vector<nats::Url> urls_in(const ConfigValue& value) {
-  if (value.is(ConfigValue::Kind::map))
-    return urls_in(value_at(value, has_key(value, "url") ? "url" : "urls"));
-  std::vector<nats::Url> urls;
-  for (const auto& item : value.is(ConfigValue::Kind::list) ? value.items() : std::vector{value}) {
-    const auto url = nats::Url::parse(item.as_text());
-    if (url && !item.as_text().empty()) urls.push_back(*url);
-  }
-  return urls;
-}
-
 nats::Url first_url_in(const ConfigValue& value) {
   const auto urls = urls_in(value);
   return urls.empty() ? nats::Url() : urls.front();

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <sstream>
 
 namespace config {
@@ -70,6 +71,27 @@ bool is_block(const Part& part) {
   return !part.has_name || part.real->is(ConfigValue::Kind::map);
 }
 
+constexpr const char* kRemotes = "leafnodes.remotes";
+
+std::set<std::string> hosts_of(const ConfigValue& remote) {
+  std::set<std::string> hosts;
+  for (const auto& url : urls_in(remote))
+    hosts.insert(url.host);
+  return hosts;
+}
+
+// A list item without a name is identified by its value, so an edit appears as a removal and an
+// addition. A server, however, identifies a leaf node remote by its URLs, account and credentials.
+// Returns whether `remote` may therefore be one of `others` that is not in `own`.
+// Source: nats-server server/opts.go, generateRemoteLeafOptsName.
+bool may_be_edited_remote(const Part& remote,
+                          const std::map<std::string, Part>& own,
+                          const std::map<std::string, Part>& others) {
+  return std::ranges::any_of(others, [&](const auto& other) {
+    return !own.contains(other.first) && hosts_of(*other.second.real) == hosts_of(*remote.real);
+  });
+}
+
 void collect_differences(const std::string& key,
                          const Part& present,
                          const Part& next,
@@ -98,10 +120,11 @@ void collect_differences(const std::string& key,
     if (after.contains(name)) {
       collect_differences(key_of(name, part), part, after.at(name), found);
     } else {
+      const bool is_edited = key == kRemotes && may_be_edited_remote(part, before, after);
       found.push_back({key_of(name, part),
                        is_block(part) ? "removed " + format_on_one_line(part.shown)
                                       : format_on_one_line(part.shown) + " → unset",
-                       rules::Edit::removed});
+                       is_edited ? rules::Edit::changed : rules::Edit::removed});
     }
   }
 
@@ -113,9 +136,11 @@ void collect_differences(const std::string& key,
   }
 }
 
-// Normalizes `jetstream`, which may be missing, a flag or a block, with sizes such as "10G".
+// Normalizes `jetstream`, which may be missing, a flag or a block, with sizes such as "10G". Missing
+// leaf node remotes become an empty list, so that a `leafnodes` block is compared key by key.
 ConfigValue normalized_tree(const ServerConfig& config) {
   auto tree = config.tree();
+  if (!has_key(tree, kRemotes)) put(tree, kRemotes, ConfigValue::list());
   const auto jetstream = config.jetstream();
   put(tree, "jetstream.enabled", ConfigValue::boolean(jetstream.enabled));
   for (const auto& [key, limit] :
@@ -166,9 +191,12 @@ std::vector<ChangedSetting> changed_settings(const plan::Node& node,
 
 Difference ChangedSetting::to_difference() const {
   const auto shown = [](const std::string& value) { return value.empty() ? "none" : value; };
-  return {key == "jetstream" ? "jetstream.enabled" : key,
-          shown(present) + " → " + shown(next),
-          classify_edit(present, next)};
+  auto edit = classify_edit(present, next);
+  // Monitoring reports the remotes by their number.
+  if (key == kRemotes)
+    edit = edit == rules::Edit::increased ? rules::Edit::added : rules::Edit::removed;
+  return {
+      key == "jetstream" ? "jetstream.enabled" : key, shown(present) + " → " + shown(next), edit};
 }
 
 rules::ReloadFacts reload_facts(const nats::Version& version,

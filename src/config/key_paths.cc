@@ -46,6 +46,17 @@ std::string text_at(const ConfigValue& tree, std::string_view path, const std::s
   return value && value->is(ConfigValue::Kind::text) ? value->as_text() : fallback;
 }
 
+std::vector<nats::Url> urls_in(const ConfigValue& value) {
+  if (value.is(ConfigValue::Kind::map))
+    return urls_in(value_at(value, has_key(value, "url") ? "url" : "urls"));
+  std::vector<nats::Url> urls;
+  for (const auto& item : value.is(ConfigValue::Kind::list) ? value.items() : std::vector{value}) {
+    const auto url = nats::Url::parse(item.as_text());
+    if (url && !item.as_text().empty()) urls.push_back(*url);
+  }
+  return urls;
+}
+
 ConfigValue& block_at(ConfigValue& tree, std::string_view path) {
   if (path.empty()) return tree;
   if (!value_at(tree, path).is(ConfigValue::Kind::map)) put(tree, path, ConfigValue::map());

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "nats/config_value.h"
+#include "nats/url.h"
 
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <vector>
 
 // Accesses a config tree by dotted path, such as "cluster.tls.ca_file". Internal to src/config;
 // other code should use ServerConfig.
@@ -21,6 +23,9 @@ const nats::ConfigValue& value_at(const nats::ConfigValue& tree, std::string_vie
 std::string text_at(const nats::ConfigValue& tree,
                     std::string_view path,
                     const std::string& fallback = {});
+
+// Returns the URLs of a gateway or a leaf node remote, or those of a list of routes.
+std::vector<nats::Url> urls_in(const nats::ConfigValue& value);
 
 // Returns the block at `path`, creating it if the value is missing or is not a block.
 nats::ConfigValue& block_at(nats::ConfigValue& tree, std::string_view path);

@@ -103,7 +103,8 @@ reload_keys:
   - { keys: [proxies.trusted], versions: ">=2.12" }  # with the whole block added or removed, diffOptions dereferences nil
   - { keys: [jetstream.meta_compact_sync], versions: ">=2.12.5" }
   - { keys: [jetstream.max_file_store, jetstream.max_memory_store], versions: ">=2.12.7", when: { edit: increased } }
-  - { keys: [leafnodes.remotes], versions: ">=2.14", when: { edit: added } }
+  # Source: PR 7937. A server rejects most changes to a remote that it keeps.
+  - { keys: [leafnodes.remotes], versions: ">=2.14", when: { edit: [added, removed] } }
 
 # Reloads that a server accepts, but gets wrong. Every matching row applies.
 reload_bugs:
@@ -124,6 +125,8 @@ reload_bugs:
     when: { has_discovered_gateways: "true" }
     effect: restart
     what: a reload bug that keeps the old certificate for discovered gateways
+  # The change would seem to be pending until the next restart. Source: commit 526d10e19.
+  - { keys: [leafnodes.remotes], versions: ">=2.14 <2.14.3", effect: restart, what: a reload bug that keeps the old remotes in /varz }
   # Source: issue 8606, and PR 8609 of September 2026. Which patch of 2.14 has that fix is not reviewed.
   - versions: "<2.15"
     when: { conf.operator: set, clients: [nats.js, nats.ws, nats.deno] }

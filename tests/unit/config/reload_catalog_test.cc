@@ -39,7 +39,8 @@ bool reload(const support::ServerProcess& server, const std::string& text) {
     return server.log().find(line, before) != std::string::npos;
   };
   support::eventually("the reload has an outcome", [&] {
-    return has_logged("Reloaded server configuration") || has_logged("Failed to reload");
+    return has_logged("Reloaded server configuration") || has_logged("Failed to reload") ||
+           has_logged("panic: ");
   });
   return has_logged("Reloaded server configuration");
 }
@@ -162,6 +163,41 @@ TEST_SUITE("config: reload catalog") {
                          kClusterEdits);
     compare_with_servers("", kJetStreamEdits);
     compare_with_servers("jetstream { store_dir: DIR }\nmqtt { LISTEN, TLS }", kMqttEdits);
+  }
+
+  TEST_CASE("leaf node remotes are added and removed by a reload where real servers can do that") {
+    const std::string first = R"({ url: "nats://127.0.0.1:1" })";
+    const std::string second = R"({ url: "nats://127.0.0.2:1" })";
+    const std::string edited = R"({ urls: [ "nats://127.0.0.1:1" ], no_randomize: true })";
+    const auto with = [](const std::string& remotes) {
+      return "server_name: A\n" +
+             (remotes.empty() ? "" : "leafnodes { remotes: [" + remotes + "] }");
+    };
+    const std::pair<std::string, std::string> changes[] = {
+        {first + "," + second, first}, {first, ""}, {"", first}, {first, second}, {first, edited}};
+    for (const auto& release : support::Release::installed()) {
+      for (const auto& [before, after] : changes) {
+        // Each change gets a new server, because 2.12 crashes if a remote is removed.
+        const support::ServerProcess server({.release = release, .config = with(before)});
+        server.wait_for_log("Server is ready");
+        const auto prediction = predict(release.version,
+                                        support::server_config(with(before)),
+                                        support::server_config(with(after)));
+        CHECK_MESSAGE(prediction.restart_reasons.empty() == reload(server, with(after)),
+                      release.version << ": " << before << " to " << after);
+      }
+    }
+  }
+
+  TEST_CASE("a remote that was removed from an installed config needs no restart from 2.14.3 on") {
+    const auto restarts = [](const nats::Version& version) {
+      const auto removal = config::ChangedSetting{"leafnodes.remotes", "2", "1"}.to_difference();
+      const auto facts = config::reload_facts(version, false, {}, {removal});
+      return !rules::predict_reload(rules::built_in_rules(), facts).restart_reasons.empty();
+    };
+    CHECK(restarts({2, 12, 15}));
+    CHECK(restarts({2, 14, 2}));
+    CHECK_FALSE(restarts({2, 14, 3}));
   }
 
   TEST_CASE("exactly the servers that drop -js in a reload are restarted instead") {
