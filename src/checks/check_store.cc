@@ -79,7 +79,9 @@ findings::Findings check_store(const Input& input) {
     found.push_back(cluster::kStoreNotPersistent.at(
         group.path(),
         "The stream's only replica is in " + cause->second + ".",
-        "Keep the store on a volume, or scale the stream to three replicas."));
+        is_standalone(input, group)
+            ? "Keep the store on a volume."
+            : "Keep the store on a volume, or scale the stream to three replicas."));
   }
   return found;
 }

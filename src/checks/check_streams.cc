@@ -101,6 +101,13 @@ findings::Finding report_unprotected(const Input& input,
   if (risk == &cluster::kStreamOffline && !obstacle &&
       std::ranges::all_of(group.replicas, has_short_outage))
     return kShortOutage.at(group.path(), describe_replicas(group));
+  if (is_standalone(input, group)) {
+    return risk->at(cluster::restart_risk_subject(group),
+                    describe_replicas(group) + " A standalone server cannot have more.",
+                    risk == &cluster::kMemoryOnlyData
+                        ? "If the data must survive a restart, recreate it with file storage."
+                        : "Schedule the restart for a quiet period.");
+  }
   return risk->at(cluster::restart_risk_subject(group),
                   describe_replicas(group) +
                       (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),

@@ -28,6 +28,11 @@ bool is_restarted(const Input& input, const std::string& node) {
          std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
 }
 
+bool is_standalone(const Input& input, const cluster::RaftGroupView& group) {
+  const auto* sample = input.now.find(group.replicas.front().node);
+  return sample != nullptr && sample->varz && !cluster::is_clustered(*sample);
+}
+
 bool has_temp_node_access(const Input& input) {
   return std::ranges::any_of(input.steps.list, [&](const playbook::Step& step) {
     return playbook::is_access_only(step) ||

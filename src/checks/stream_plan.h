@@ -17,6 +17,9 @@ namespace checks {
 // on the target version yet, or if the playbook restarts servers regardless of their version.
 bool is_restarted(const Input& input, const std::string& node);
 
+// Returns whether the stream or consumer is on a standalone server, where it cannot be scaled.
+bool is_standalone(const Input& input, const cluster::RaftGroupView& group);
+
 // Returns whether natsctl will have access to every account through the temporary node.
 bool has_temp_node_access(const Input& input);
 

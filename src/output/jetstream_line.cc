@@ -15,14 +15,16 @@ namespace {
 constexpr std::size_t kMaxNames = 3;
 
 // Describes the meta leader of each domain: "meta leader b (3 peers)". A leader that does not
-// respond is known only from its followers.
+// respond is known only from its followers. A standalone server has no meta group.
 std::string describe_meta_leaders(const cluster::Snapshot& snapshot) {
   std::vector<std::string> found;
   std::string followed;
   bool is_reported = false;
+  bool is_clustered = false;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.jetstream || !sample.varz || sample.jetstream->jsz.disabled) continue;
     is_reported = true;
+    is_clustered = is_clustered || cluster::is_clustered(sample);
     const auto& meta = sample.jetstream->jsz.meta_cluster;
     if (!meta || meta->leader.empty()) continue;
     followed = meta->leader;
@@ -31,7 +33,8 @@ std::string describe_meta_leaders(const cluster::Snapshot& snapshot) {
   }
   if (!found.empty()) return base::join(found, ", ");
   if (!followed.empty()) return "meta leader " + followed + " (according to its peers)";
-  return is_reported ? "the meta group has no leader" : "";
+  if (!is_reported) return {};
+  return is_clustered ? "the meta group has no leader" : "standalone";
 }
 
 }  // namespace

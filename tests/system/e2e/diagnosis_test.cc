@@ -5,6 +5,7 @@
 #include "tests/skip.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/support/stalled_store.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
@@ -61,6 +62,26 @@ e2e::JetStreamClient client_of_a(const e2e::Testbed& testbed) {
 }  // namespace
 
 TEST_SUITE("diagnosis") {
+  TEST_CASE("a standalone server has no meta group, and is not told to add replicas") {
+    const e2e::Testbed testbed;
+    const support::ServerProcess server(
+        {.release = support::Release::real("2.10"),
+         .config = fmt::format("jetstream {{ store_dir: '{}' }}", testbed.path("store").string()),
+         .monitored = true});
+    testbed.natsctl({"request",
+                     "--server",
+                     fmt::format("127.0.0.1:{}", server.port()),
+                     "$JS.API.STREAM.CREATE.CACHE",
+                     R"({"name": "CACHE", "storage": "memory"})"});
+    const auto url = fmt::format("http://127.0.0.1:{}", server.monitor_port());
+    const auto status = testbed.natsctl({"status", url});
+    CHECK_MESSAGE(status.has("JetStream: standalone; 1 stream"), status.text);
+    const auto check = testbed.natsctl({"check", url});
+    CAPTURE(check.text);
+    CHECK(support::finds(check.text, "memory-only-data", "$G/CACHE"));
+    CHECK_FALSE(check.has("three replicas"));
+  }
+
   TEST_CASE("a frozen server is not responding, and a killed one is down until a restart") {
     const e2e::Testbed testbed(diagnosed_cluster());
     testbed.up();
