@@ -85,8 +85,10 @@ std::string value_that_accepts(const findings::Findings& risks,
   return findings::value_that_accepts(entries, kMaxNamedSubjects);
 }
 
-// Formats the findings, with a footer on hidden notes and how to get details.
+// Formats the findings, with a footer on hidden notes and how to get details. The footer also
+// explains the terms in `overview`, which has been printed above the findings.
 std::string findings_section(const Settings& settings,
+                             const std::string& overview,
                              const findings::Findings& found,
                              const findings::Acceptances& accepted) {
   const auto terminal = settings.terminal();
@@ -101,6 +103,8 @@ std::string findings_section(const Settings& settings,
     sentences.push_back(fmt::format(
         "{} (-v shows {}).", base::count_of(notes, "note"), notes == 1 ? "it" : "them"));
   }
+  if (auto legend = output::explain_accounts(overview + text); !legend.empty())
+    sentences.push_back(std::move(legend));
   if (!text.empty()) sentences.emplace_back("Details: natsctl explain ID");
   if (sentences.empty()) return text;
   return text + terminal.paint(output::Color::dim, base::join(sentences, " ")) + "\n";
@@ -370,7 +374,7 @@ int ask_question(const Settings& settings, const Confirmation& confirmation, std
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanSource& source,
-                const std::function<int(const Review&)>& finish) {
+                const std::function<int(const Review&, const std::string& overview)>& finish) {
   announce_review(settings);
   const auto [session, failure] = open_session(settings, source);
   if (!session) return failure;
@@ -384,9 +388,10 @@ int with_review(const Settings& settings,
       recovery_restart ? *recovery_restart : review_cluster(*session, *playbook, unfinished);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(*session, review)) return exit_code;
-  if (settings.output == output::Output::text)
-    output::print(operation_for(review).overview(*session, review) + "\n");
-  return finish(review);
+  if (settings.output != output::Output::text) return finish(review, {});
+  const auto overview = operation_for(review).overview(*session, review);
+  output::print(overview + "\n");
+  return finish(review, overview);
 }
 
 }  // namespace
@@ -488,11 +493,12 @@ int verify_names(const Session& session, const Review& review) {
 int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted,
-                  const std::optional<rules::Advice>& advice) {
+                  const std::optional<rules::Advice>& advice,
+                  const std::string& overview) {
   const auto blocking = findings::blocking(found, accepted);
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
   if (settings.output == output::Output::text) {
-    output::print(findings_section(settings, found, accepted) +
+    output::print(findings_section(settings, overview, found, accepted) +
                   format_verdict(found, blocking, settings) +
                   (advice ? "\n" + advice_text(*advice, settings) : ""));
   } else {
@@ -516,8 +522,8 @@ int confirm(Session& session, const Confirmation& confirmation) {
   // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
   const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
-    return print_verdict(settings, found, accepted);
-  if (is_text) output::print(findings_section(settings, found, accepted));
+    return print_verdict(settings, found, accepted, {}, confirmation.overview);
+  if (is_text) output::print(findings_section(settings, confirmation.overview, found, accepted));
 
   // Skip the rehearsal if the confirmation prompt would then fail for lack of a terminal.
   if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
@@ -538,7 +544,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
 }
 
 int check_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Review& review) {
+  return with_review(settings, source, [&](const Review& review, const std::string& overview) {
     const auto& plan = review.plan;
     const bool has_target = source.names_release() || !source.playbook.empty() ||
                             !source.maintenance.empty() ||
@@ -548,19 +554,20 @@ int check_plan(const Settings& settings, const PlanSource& source) {
                          plan.policy.accept,
                          has_target ? std::nullopt
                                     : rules::advise(rules::built_in_rules(),
-                                                    checks::version_facts(plan, review.now, {})));
+                                                    checks::version_facts(plan, review.now, {})),
+                         overview);
   });
 }
 
 int show_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Review& review) {
+  return with_review(settings, source, [&](const Review& review, const std::string& overview) {
     const auto& plan = review.plan;
     if (settings.output == output::Output::text) {
       if (!settings.verbose) {
         output::print_line(fmt::format("{} (-v shows them)",
                                        base::count_of(review.preview.steps.list.size(), "step")));
       }
-      print_verdict(settings, review.findings, plan.policy.accept);
+      print_verdict(settings, review.findings, plan.policy.accept, {}, overview);
     } else {
       auto json = playbook::to_json(plan, review.preview);
       json.set("path", versions_of(review.path));

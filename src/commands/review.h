@@ -62,11 +62,12 @@ Review review_cluster(const Session& session,
 int verify_names(const Session& session, const Review& review);
 
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
-// there is an error, or a risk that is not accepted.
+// there is an error, or a risk that is not accepted. `overview` is the text printed before, if any.
 int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted,
-                  const std::optional<rules::Advice>& advice = {});
+                  const std::optional<rules::Advice>& advice = {},
+                  const std::string& overview = {});
 
 // Returns a hint that shows the `natsctl repair` command for the current cluster.
 std::string repair_hint(const Settings& settings);

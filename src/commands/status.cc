@@ -187,6 +187,18 @@ std::string describe_problems(const std::string& wait,
                       : output::wrap(wait, width);
 }
 
+// Returns a line that explains the terms in the table and in the text below it, if there are any.
+std::string legend_of(const output::Table& table,
+                      const std::string& text,
+                      const output::Terminal& terminal) {
+  std::vector<std::string> sentences = {output::explain_columns(table),
+                                        output::explain_accounts(text)};
+  std::erase(sentences, "");
+  if (sentences.empty()) return {};
+  return output::wrap(terminal.paint(output::Color::dim, base::join(sentences, " ")),
+                      terminal.width);
+}
+
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
 void add_silent_peers(Session& session, const cluster::Snapshot& now) {
   for (const auto& peer : cluster::peers_outside_of(now)) {
@@ -226,25 +238,22 @@ int print_status(Session session, LiveRun& live_run) {
                                                                        : json.dump());
   } else {
     const auto terminal = session.settings.terminal();
-    for (const auto& line : format_table(output::cluster_table(servers,
-                                                               snapshot,
-                                                               server_role_notes(session, snapshot),
-                                                               terminal,
-                                                               drains,
-                                                               inspections),
-                                         terminal))
+    const auto table = output::cluster_table(
+        servers, snapshot, server_role_notes(session, snapshot), terminal, drains, inspections);
+    for (const auto& line : format_table(table, terminal))
       output::print_line(line);
+    std::string text;
     for (const auto& line : {output::describe_unnamed_servers(session.plan, snapshot),
                              output::jetstream_line(snapshot),
                              controller}) {
-      if (!line.empty()) output::print(output::wrap(line, terminal.width));
+      if (!line.empty()) text += output::wrap(line, terminal.width);
     }
-    output::print(describe_problems(wait, servers, snapshot, inspections, terminal.width));
-    if (const auto text = describe_unfinished_run(unfinished); !text.empty() && wait.empty())
-      output::print(output::wrap(text, terminal.width));
+    text += describe_problems(wait, servers, snapshot, inspections, terminal.width);
+    if (const auto run = describe_unfinished_run(unfinished); !run.empty() && wait.empty())
+      text += output::wrap(run, terminal.width);
     if (!damage.empty())
-      output::print("\n" + output::findings_text(damage, {}, terminal) +
-                    repair_hint(session.settings));
+      text += "\n" + output::findings_text(damage, {}, terminal) + repair_hint(session.settings);
+    output::print(legend_of(table, text, terminal) + text);
   }
   return all_healthy(session, snapshot, inspections) && damage.empty() ? run::kSuccess
                                                                        : run::kRefused;
@@ -281,11 +290,12 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
                                              estimate_drain_times(session, snapshot),
                                              inspections);
     auto lines = format_table(table, printer.terminal());
-    if (auto line = output::jetstream_line(snapshot); !line.empty())
-      lines.push_back(std::move(line));
-    const auto problems = describe_problems(
-        live_run.describe_wait(), servers, snapshot, inspections, printer.terminal().width - 1);
-    for (auto& line : base::split(problems, '\n')) {
+    auto text =
+        output::jetstream_line(snapshot) + "\n" +
+        describe_problems(
+            live_run.describe_wait(), servers, snapshot, inspections, printer.terminal().width - 1);
+    text.insert(0, legend_of(table, text, printer.terminal()));
+    for (auto& line : base::split(text, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
     }
 

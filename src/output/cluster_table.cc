@@ -126,6 +126,11 @@ Table cluster_table(const std::vector<std::string>& nodes,
   return table;
 }
 
+std::string explain_columns(const Table& table) {
+  const bool has_drain = std::ranges::count(table.heads, "DRAIN") > 0;
+  return has_drain ? "DRAIN is the time to move a server's clients away." : "";
+}
+
 std::string diagnoses_text(const std::vector<std::string>& nodes,
                            const cluster::Snapshot& snapshot,
                            const cluster::Inspections& inspections,

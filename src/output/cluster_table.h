@@ -28,6 +28,9 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const Drains& drains = {},
                     const cluster::Inspections& inspections = {});
 
+// Returns a sentence that explains the DRAIN column, or an empty string if the table omits it.
+std::string explain_columns(const Table& table);
+
 // Returns the cause, the remedy and the symptoms of each server's problem, for the text below the
 // table. Omits servers whose problem may be due to the outage of another one.
 std::string diagnoses_text(const std::vector<std::string>& nodes,

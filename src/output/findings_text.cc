@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "nats/protocol.h"
 
 #include <algorithm>
 #include <map>
@@ -133,6 +134,12 @@ std::string findings_text(const findings::Findings& found,
                     base::join(accepted_ids, ", "),
                     terminal.width) +
          text;
+}
+
+std::string explain_accounts(std::string_view text) {
+  const std::string account = nats::kGlobalAccount;
+  const bool is_named = text.find(account + "/") != std::string_view::npos;
+  return is_named ? account + " is the default account." : "";
 }
 
 std::vector<std::string> ids_with(Severity severity, const findings::Findings& found) {

@@ -24,6 +24,10 @@ std::string findings_text(const findings::Findings& found,
                           const findings::Acceptances& accepted,
                           const Terminal& terminal);
 
+// Returns a sentence that explains $G if `text` names a stream or an application of that account.
+// Otherwise, returns an empty string.
+std::string explain_accounts(std::string_view text);
+
 // Returns the distinct IDs of the findings with this severity.
 std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found);
 
