@@ -38,7 +38,8 @@ struct Command {
   // have been parsed.
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
-  std::string_view group = {};  // heading in --help; empty: listed on its own line
+  bool uses_selected_context = false;  // the selected nats CLI context is its default cluster
+  std::string_view group = {};         // heading in --help; empty: listed on its own line
 };
 
 const std::vector<Command>& command_table();

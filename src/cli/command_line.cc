@@ -12,8 +12,10 @@
 #include "cli/man_pages.h"
 #include "cli/sudo_password.h"
 #include "commands/acceptance.h"
+#include "plan/nats_context.h"
 #include "web/access.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 
@@ -95,7 +97,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
   add("--context", auth.context, "nats CLI context to use", "NATS_CONTEXT", "NAME");
   add("--user",
       auth.user,
-      "User name; the password is read from $NATS_PASSWORD",
+      "User, default $NATS_USER; password in $NATS_PASSWORD",
       "NATS_USER",
       "NAME");
   add("--password-file",
@@ -103,13 +105,14 @@ void add_auth_options(CLI::App& app, Globals& globals) {
       "Read the password from the first line of this file",
       "",
       "FILE");
+  add("--token-file", auth.token.file, "File containing a token; default $NATS_TOKEN", "", "FILE");
   add("--creds",
       auth.creds,
       "Credentials file, or a directory with one per account",
       "NATS_CREDS",
       "FILE");
   add("--nkey", auth.nkey.file, "NKey seed file", "NATS_NKEY", "FILE");
-  add("--tlsca", auth.ca, "CA certificate used to verify the servers", "NATS_CA", "FILE");
+  add("--tlsca", auth.ca, "CA certificate to verify the servers", "NATS_CA", "FILE");
   add("--tlscert", auth.cert, "Client certificate", "NATS_CERT", "FILE");
   add("--tlskey", auth.key, "Private key for the client certificate", "NATS_KEY", "FILE");
   add("--tlsname", auth.tls_name, "Host name to expect in the server certificates", "", "NAME");
@@ -118,7 +121,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
   add("--system-context", system.context, "nats CLI context for the system account", "", "NAME");
   add("--system-user",
       system.user,
-      "System account user; the password is read from $NATS_SYSTEM_PASSWORD",
+      "System account user, default $NATS_SYSTEM_USER; password in $NATS_SYSTEM_PASSWORD",
       "NATS_SYSTEM_USER",
       "NAME");
   add("--system-password-file",
@@ -142,8 +145,13 @@ void add_auth_options(CLI::App& app, Globals& globals) {
 // directory. If a user is given without a password file, the password is read from `variable`.
 void complete_auth(plan::Auth& auth, const char* variable) {
   if (!auth.user.empty() && auth.password.file.empty()) auth.password.variable = variable;
-  for (auto* file :
-       {&auth.creds, &auth.ca, &auth.cert, &auth.key, &auth.password.file, &auth.nkey.file}) {
+  for (auto* file : {&auth.creds,
+                     &auth.ca,
+                     &auth.cert,
+                     &auth.key,
+                     &auth.password.file,
+                     &auth.token.file,
+                     &auth.nkey.file}) {
     if (!file->empty()) *file = run::fs::absolute(*file);
   }
 }
@@ -231,10 +239,42 @@ void complete_globals(Globals& globals) {
   complete_auth(globals.system, "NATS_SYSTEM_PASSWORD");
 }
 
+// As in the nats CLI, $NATS_TOKEN replaces the token of a context, but no other credentials.
+void use_token_variable(plan::Auth& auth) {
+  const auto resolved = plan::with_context(auth);
+  auto others = resolved ? *resolved : auth;
+  others.token = auth.token;
+  if (!plan::has_credentials(others) && !base::environment_variable("NATS_TOKEN").empty())
+    auth.token.variable = "NATS_TOKEN";
+}
+
+// Returns whether the command takes a cluster, but the command line does not name one.
+bool is_cluster_missing(const CLI::App& command, const Globals& globals) {
+  if (command.get_option_no_throw("CLUSTER") == nullptr) return false;
+  constexpr std::array kLocations = {
+      "CLUSTER", "--ssh", "--compose", "--container", "--statefulset"};
+  constexpr std::array kContexts = {"--context", "--system-context"};
+  // CLI11 also counts an option whose value comes from the environment.
+  return std::ranges::none_of(kLocations,
+                              [&](const auto* name) { return command.count(name) > 0; }) &&
+         std::ranges::find_first_of(globals.arguments, kContexts) == globals.arguments.end();
+}
+
+// Makes the selected nats CLI context the cluster of a command that allows it. No other command
+// takes its cluster from the environment, not even from $NATS_CONTEXT.
+void choose_default_cluster(const Command& command, Globals& globals) {
+  auto& context = globals.auth.context;
+  context = command.uses_selected_context ? plan::selected_nats_context() : "";
+  if (context.empty()) return;
+  print_error("using the selected nats CLI context '" + context + "'");
+  // The commands that natsctl suggests repeat these arguments.
+  globals.arguments.insert(globals.arguments.end(), {"--context", context});
+}
+
 void add_accept_option(CLI::App& command, std::vector<std::string>& lists) {
-  command.add_option("--accept", lists, "Accept these risks, in addition to $NATSCTL_ACCEPT")
+  command.add_option("--accept", lists, "Accept risks (ID[:SUBJECT],...); adds to $NATSCTL_ACCEPT")
       ->allow_extra_args(false)
-      ->type_name("ID[:SUBJECT],...");
+      ->type_name("RISKS");
 }
 
 // Adds the entries of comma-separated lists. Returns whether all their IDs are known.
@@ -259,14 +299,8 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
 
 void add_help(CLI::App& app) {
   app.name("natsctl");
-  app.footer(
-      "  natsctl upgrade --to 2.14 --ssh h1,h2,h3 --sudo\n"
-      "  natsctl upgrade --to 2.14 --statefulset nats --namespace shop\n"
-      "  natsctl upgrade --to 2.14 --compose shop\n"
-      "  natsctl upgrade --to latest http://10.0.0.1:8222\n"
-      "  natsctl upgrade plan.yaml");
   app.add_flag_callback(
-      "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print all commands and global options");
+      "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print the help with all options");
 }
 
 // Runs `natsctl --version`, and the commands for the completion scripts and the build. Returns nothing
@@ -306,11 +340,11 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
       ->type_name("FILE")
       ->group("Authentication");
 
-  std::map<const CLI::App*, Run> handlers;
+  std::map<const CLI::App*, std::pair<const Command*, Run>> handlers;
   std::vector<std::string> accept_lists;
   for (const auto& command : command_table()) {
-    auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
-    handlers[sub] = command.define(*sub);
+    auto* sub = app.add_subcommand(command.name, command.summary);
+    handlers[sub] = {&command, command.define(*sub)};
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
     // Every command accepts --yes, so scripts need not know which commands prompt.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
@@ -327,13 +361,13 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     app.parse(static_cast<int>(words.size()), words.data());
     require_values(*app.get_subcommands().front(), words);
   } catch (const CLI::CallForAllHelp&) {
-    print(app.get_formatter()->make_help(&app, "natsctl", CLI::AppFormatMode::Normal));
+    print(full_help(app));
     return run::kSuccess;
   } catch (const CLI::CallForHelp&) {
-    print(app.get_subcommands().empty() ? overview(app) : app.help());
+    print(short_help(app));
     return run::kSuccess;
   } catch (const CLI::ParseError& wrong) {
-    print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : overview(app));
+    print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : short_help(app));
     return run::kUsageError;
   }
 
@@ -341,11 +375,14 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   output::begin_output(globals.color);
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
+  const auto& [definition, handler] = handlers.at(command);
   globals.arguments = repeatable_arguments(*command, words);
+  if (is_cluster_missing(*command, globals)) choose_default_cluster(*definition, globals);
+  use_token_variable(globals.auth);
 
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);
-  const int exit_code = is_valid ? handlers.at(command)(globals) : run::kUsageError;
+  const int exit_code = is_valid ? handler(globals) : run::kUsageError;
   // Input errors were printed individually as text, so add the machine-readable reason here.
   if (exit_code == run::kUsageError && globals.output != output::Output::text &&
       !output::has_printed())

@@ -15,6 +15,12 @@ Command with_accept(Command command) {
   return command;
 }
 
+// Marks a command that changes nothing, and is safe to run against any cluster.
+Command with_selected_context(Command command) {
+  command.uses_selected_context = true;
+  return command;
+}
+
 using Group = std::pair<std::string_view, std::vector<Command>>;
 
 std::vector<Command> flatten_groups(const std::vector<Group>& groups) {
@@ -32,9 +38,9 @@ const std::vector<Command>& command_table() {
   // In the order in which help lists them. Most people need only the first group.
   static const auto kTable = flatten_groups({
       {"",
-       {with_accept(check_command()),
+       {with_selected_context(with_accept(check_command())),
         with_accept(upgrade_command()),
-        status_command(),
+        with_selected_context(status_command()),
         with_accept(resume_command()),
         with_accept(rollback_command())}},
       {"Prepare",
@@ -90,10 +96,8 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
 }
 
 void add_cluster_options(CLI::App& app, commands::PlanSource& source) {
-  app.add_option("CLUSTER",
-                 source.locations,
-                 "A plan file or a server URL: http://HOST:8222, or nats://HOST:4222 with system "
-                 "account credentials")
+  app.add_option(
+         "CLUSTER", source.locations, "Plan file, or URL: http://HOST:8222 or nats://HOST:4222")
       ->type_name("");
   const char* group = "Cluster discovery (instead of a plan file)";
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/help.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "cli/command.h"
+#include "cli/usage_guide.h"
+
+#include <algorithm>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -56,10 +60,78 @@ std::string describe_unknown_word(const CLI::App& command, const std::string& wo
   return describe("command", word, meant.empty() ? "" : "natsctl " + meant);
 }
 
-}  // namespace
+constexpr int kWidth = 80;
+
+using Options = std::vector<const CLI::Option*>;
+
+// A term that is too long for its column gets a line of its own.
+std::string help_row(const std::string& term, const std::string& description) {
+  constexpr std::size_t kTermWidth = 21;
+  const bool fits = term.size() < kTermWidth;
+  return (fits ? "" : "  " + term + "\n") +
+         output::wrap_after(
+             fmt::format("  {:<{}}", fits ? term : "", kTermWidth), description, kWidth);
+}
+
+std::string option_section(const std::string& heading, const Options& options) {
+  if (options.empty()) return {};
+  auto text = "\n" + heading + ":\n";
+  for (const auto* option : options)
+    text += help_row(term_of(*option), description_of(*option));
+  return text;
+}
+
+// Returns the arguments, and then the options that are not hidden.
+Options listed_options(const CLI::App& app) {
+  auto options = app.get_options([](const CLI::Option* option) {
+    return !option->get_group().empty() && !option->get_name().starts_with("--help");
+  });
+  std::ranges::stable_partition(options, &CLI::Option::get_positional);
+  return options;
+}
+
+// Returns a section for each group of the options of `app`, except for those in `omitted`.
+std::string group_sections(const CLI::App& app, const Options& omitted) {
+  std::string text;
+  for (const auto& group : app.get_groups()) {
+    auto options = listed_options(app);
+    std::erase_if(options, [&](const CLI::Option* option) {
+      return option->get_group() != group || base::contains(omitted, option);
+    });
+    text += option_section(group, options);
+  }
+  return text;
+}
+
+Options common_options(const CLI::App& command) {
+  const auto& names = usage_guide(command.get_name()).common_options;
+  if (names.empty()) return listed_options(command);
+  Options options;
+  for (const auto& name : names) {
+    const auto* own = command.get_option_no_throw(name);
+    options.push_back(own != nullptr ? own : command.get_parent()->get_option(name));
+  }
+  return options;
+}
+
+std::string example_lines(const std::string& command) {
+  std::string text;
+  for (const auto& example : usage_guide(command).examples)
+    text += "  " + example + "\n";
+  return text;
+}
+
+// Returns what both forms of a command's help begin with.
+std::string introduction_of(const CLI::App& command) {
+  const auto examples = example_lines(command.get_name());
+  const bool is_selection = !usage_guide(command.get_name()).common_options.empty();
+  return output::wrap(command.get_description(), kWidth) + "Usage: " + synopsis_of(command) + "\n" +
+         (examples.empty() ? "" : "\nExamples:\n" + examples) +
+         option_section(is_selection ? "Common options" : "Options", common_options(command));
+}
 
 std::string overview(const CLI::App& app) {
-  auto text = fmt::format("{}\n\n{}\n\n", app.get_description(), app.get_footer());
+  auto text = fmt::format("{}\n\n{}\n", app.get_description(), example_lines({}));
   std::string_view group;
   for (const auto& command : command_table()) {
     if (command.group.empty())
@@ -72,6 +144,53 @@ std::string overview(const CLI::App& app) {
   }
   return text +
          "\n\nRun natsctl COMMAND --help for details, or --help-all for the global options.\n";
+}
+
+}  // namespace
+
+std::string synopsis_of(const CLI::App& command) {
+  auto synopsis = "natsctl " + command.get_name() + " [OPTIONS]";
+  for (const auto* option : command.get_options()) {
+    if (!option->get_positional()) continue;
+    synopsis += option->get_required() ? " " + option->get_name() : " [" + option->get_name() + "]";
+  }
+  return synopsis;
+}
+
+std::string term_of(const CLI::Option& option) {
+  if (option.get_positional()) return option.get_name();
+  auto term = option.get_name();
+  if (!option.get_snames().empty()) term = "-" + option.get_snames().front() + ", " + term;
+  return option.get_items_expected_min() > 0 ? term + " " + option.get_type_name() : term;
+}
+
+std::string description_of(const CLI::Option& option) {
+  const auto& text = option.get_description();
+  const auto& variable = option.get_envname();
+  if (variable.empty() || text.find("$" + variable) != std::string::npos) return text;
+  return text + "; default $" + variable;
+}
+
+std::string short_help(const CLI::App& app) {
+  if (app.get_subcommands().empty()) return overview(app);
+  const auto& command = *app.get_subcommands().front();
+  return fmt::format("{}\nRun natsctl {} --help-all for all options.\n",
+                     introduction_of(command),
+                     command.get_name());
+}
+
+std::string full_help(const CLI::App& app) {
+  if (!app.get_subcommands().empty()) {
+    const auto& command = *app.get_subcommands().front();
+    const auto shown = common_options(command);
+    return introduction_of(command) + group_sections(command, shown) + group_sections(app, shown);
+  }
+  auto text = fmt::format("{}\nUsage: natsctl [OPTIONS] COMMAND\n\nExamples:\n{}\nCommands:\n",
+                          app.get_description(),
+                          example_lines({}));
+  for (const auto& command : command_table())
+    text += help_row(command.name, command.summary);
+  return text + group_sections(app, {});
 }
 
 std::string describe_usage_error(const CLI::App& app, const std::string& error) {

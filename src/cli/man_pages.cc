@@ -4,8 +4,9 @@
 // Source: groff_man(7).
 #include "base/build_info.h"
 #include "base/files.h"
-#include "base/text.h"
 #include "cli/command.h"
+#include "cli/help.h"
+#include "cli/usage_guide.h"
 
 #include <cctype>
 #include <map>
@@ -50,14 +51,10 @@ std::string man_options(const CLI::App& app) {
   std::map<std::string, std::string> sections;
   for (const auto* option : app.get_options()) {
     if (option->get_group().empty()) continue;  // hidden
-    auto term = option->get_name(option->get_positional(), !option->get_positional());
-    if (option->get_items_expected_min() > 0) term += " " + option->get_type_name();
-    auto description = option->get_description();
-    if (!option->get_envname().empty()) description += "; default $" + option->get_envname();
     auto title = option->get_positional() ? "Arguments" : option->get_group();
     for (auto& letter : title)
       letter = static_cast<char>(std::toupper(letter));
-    sections[title] += man_item(std::string(base::trim(term)), description);
+    sections[title] += man_item(term_of(*option), description_of(*option));
   }
   std::string text;
   for (const auto& [title, items] : sections)
@@ -65,23 +62,24 @@ std::string man_options(const CLI::App& app) {
   return text;
 }
 
+std::string man_examples(const std::string& command) {
+  std::string lines;
+  for (const auto& example : usage_guide(command).examples)
+    lines += escape_roff(example) + "\n";
+  return lines.empty() ? "" : ".SH EXAMPLES\n.nf\n" + lines + ".fi\n";
+}
+
 std::string command_man_page(const CLI::App& command) {
-  auto synopsis = "natsctl " + command.get_name() + " [OPTIONS]";
-  for (const auto* option : command.get_options()) {
-    if (!option->get_positional()) continue;
-    synopsis += option->get_required() ? " " + option->get_name() : " [" + option->get_name() + "]";
-  }
-  return man_header("natsctl-" + command.get_name(), command.get_description(), synopsis) +
-         man_options(command) +
+  const auto& name = command.get_name();
+  return man_header("natsctl-" + name, command.get_description(), synopsis_of(command)) +
+         man_examples(name) + man_options(command) +
          ".SH SEE ALSO\n.BR natsctl (1)\ndescribes the global options and the exit status.\n";
 }
 
 std::string main_man_page(const CLI::App& app) {
   auto text = man_header("natsctl", "upgrade NATS clusters", "natsctl [OPTIONS] COMMAND ...");
-  text += ".SH DESCRIPTION\n" + escape_roff(app.get_description()) + "\n.PP\n.nf\n";
-  for (const auto& line : base::split(app.get_footer(), '\n'))
-    text += escape_roff(line) + "\n";
-  text += ".fi\n.SH COMMANDS\n";
+  text += ".SH DESCRIPTION\n" + escape_roff(app.get_description()) + "\n";
+  text += man_examples({}) + ".SH COMMANDS\n";
   for (const auto& command : command_table())
     text += man_item("natsctl-" + command.name + "(1)", command.summary);
   text += man_options(app) + ".SH EXIT STATUS\n";

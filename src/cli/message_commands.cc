@@ -33,8 +33,8 @@ std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
   auto options = std::make_shared<TrafficOptions>();
   app.add_option("-s,--server",
                  options->servers,
-                 "Comma-separated server URLs, such as nats://HOST:PORT; default: the context's "
-                 "URLs, or 127.0.0.1:4222")
+                 "Comma-separated server URLs, such as nats://HOST:PORT; default: $NATS_URL, the "
+                 "context's URLs, or 127.0.0.1:4222")
       ->delimiter(',')
       ->allow_extra_args(false)  // the next argument is the subject, not another server
       ->envname("NATS_URL")

@@ -15,6 +15,7 @@
 #include "nats/url.h"
 #include "plan/codec.h"
 #include "plan/image_reference.h"
+#include "plan/nats_context.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "plan/temp_node.h"
@@ -77,9 +78,11 @@ LoadedPlan report_load_error(const Settings& settings,
 }
 
 void override_auth(plan::Auth& auth, const plan::Auth& options) {
-  const bool has_credentials = !options.context.empty() || !options.user.empty() ||
-                               !options.creds.empty() || !options.nkey.empty();
-  if (has_credentials) {
+  // $NATS_TOKEN may be meant for another cluster, so it yields to the credentials of a plan or a run.
+  const auto present = plan::with_context(auth);
+  const bool yields =
+      !options.token.variable.empty() && plan::has_credentials(present ? *present : auth);
+  if (!options.context.empty() || (plan::has_credentials(options) && !yields)) {
     auto tls = auth;
     auth = options;
     auth.ca = tls.ca;
@@ -304,16 +307,23 @@ namespace {
 std::string find_location_error(const Settings& settings, const PlanSource& source) {
   if (source.locations.empty() && platform::is_empty(source.search) &&
       settings.auth.context.empty() && settings.system.context.empty()) {
-    return "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
-           "--compose, --container, --statefulset or --context";
+    std::string error =
+        "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use --ssh, "
+        "--compose, --container, --statefulset or --context";
+    if (const auto context = plan::selected_nats_context(); !context.empty()) {
+      error +=
+          "\nOnly status and check default to the selected nats CLI context.\nTo use it, add "
+          "--context " +
+          base::shell_word(context);
+    }
+    return error;
   }
   if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
     return "--namespace, --kube-context and --kubeconfig require --statefulset";
   // A run's arguments appear in its journal and its summary (I21).
   if (std::ranges::any_of(source.locations, url_has_credentials)) {
     return "a URL must not contain credentials, which other local users could see.\nUse --user "
-           "with "
-           "$NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.";
+           "with $NATS_PASSWORD, --system-user with $NATS_SYSTEM_PASSWORD, or $NATS_TOKEN.";
   }
   return {};
 }

@@ -27,11 +27,9 @@ namespace {
 constexpr const char* kSavedPlan = "natsctl-plan.yaml";
 
 std::string command_that_saves_plan(const Settings& settings) {
-  auto arguments = settings.arguments;
+  auto arguments = run::without_options(settings.arguments, {}, {"--playbook", "--keep-online"});
   if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end())
     *command = "discover";
-  for (auto at = arguments.begin(); at != arguments.end();)
-    at = *at == "--playbook" || *at == "--keep-online" ? arguments.erase(at, at + 2) : at + 1;
   arguments.insert(arguments.end(), {"--out", kSavedPlan});
   return run::command_line(settings.state_dir_option(), arguments);
 }
@@ -46,6 +44,7 @@ std::vector<std::string> options_for_later_commands(const Settings& settings) {
       {"--context", auth.context},
       {"--user", auth.user},
       {"--password-file", auth.password.file},
+      {"--token-file", auth.token.file},
       {"--creds", auth.creds},
       {"--nkey", auth.nkey.file},
       {"--tlsca", auth.ca},

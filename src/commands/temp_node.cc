@@ -38,8 +38,8 @@ playbook::Step removal_step(const plan::Plan& plan) {
 std::string describe_temp_node(const Session& session, bool is_access_only) {
   const auto& temp = *session.plan.temp_node;
   const auto& spec = temp.node.executor;
-  auto arguments = session.settings.arguments;
-  std::erase(arguments, "--access-only");
+  auto arguments = run::without_options(
+      session.settings.arguments, {"--access-only"}, {"--to", "--binary", "--image"});
   std::ranges::replace(arguments, std::string("add-temp-node"), std::string("remove-temp-node"));
   return fmt::format(
       "\naddress   nats://{}{}\nrole      {}\nlifetime  {}; the node then shuts itself "

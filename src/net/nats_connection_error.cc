@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/nats_connection_error.h"
 
+#include "plan/nats_context.h"
+
 #include <fmt/core.h>
 #include <nats/nats.h>
 
@@ -17,11 +19,6 @@ std::string last_libnats_error() {
   const std::string text = message == nullptr ? "" : message;
   const auto position = text.find("): ");
   return position == std::string::npos ? text : text.substr(position + 3);
-}
-
-bool has_credentials(const plan::Auth& auth) {
-  return !auth.context.empty() || !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() ||
-         !auth.creds.empty();
 }
 
 }  // namespace
@@ -43,10 +40,16 @@ Error connect_error(int status, const plan::Auth& auth, const std::string& serve
   };
   switch (status) {
     case NATS_CONNECTION_AUTH_FAILED:
-      if (!has_credentials(auth)) {
+      if (auth.context.empty() && !plan::has_credentials(auth)) {
         return error(ErrorCode::refused,
                      "authentication required; add `auth: { user: NAME, password_file: FILE }` to "
-                     "the plan, or use --user NAME and $NATS_PASSWORD");
+                     "the plan, or use --user NAME and $NATS_PASSWORD, or $NATS_TOKEN");
+      }
+      if (auth.user.empty() && !auth.token.variable.empty()) {
+        return error(ErrorCode::refused,
+                     fmt::format("the token in ${} was rejected (Authentication Violation); "
+                                 "correct it, or use other credentials",
+                                 auth.token.variable));
       }
       return error(ErrorCode::refused,
                    "credentials" + (auth.user.empty() ? std::string() : " for user " + auth.user) +

@@ -108,6 +108,16 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
   return context;
 }
 
+std::string selected_nats_context(const Environment& environment) {
+  if (auto name = environment("NATS_CONTEXT").value_or(""); !name.empty()) return name;
+  const auto file = context_directory(environment).parent_path() / "context.txt";
+  return std::string(base::trim(base::read_or_empty(file)));
+}
+
+bool has_credentials(const Auth& auth) {
+  return !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() || !auth.creds.empty();
+}
+
 Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   if (auth.context.empty()) return auth;
   const auto context = TRY(read_nats_context(auth.context, environment)).auth;
@@ -115,9 +125,7 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   result.context.clear();
 
   // An authentication method in `auth` overrides the context's; the two are never combined.
-  const bool has_credentials =
-      !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() || !auth.creds.empty();
-  if (!has_credentials) {
+  if (!has_credentials(auth)) {
     result.user = context.user;
     set_if_empty(result.password, context.password);
     result.token = context.token;

@@ -29,6 +29,14 @@ struct NatsContext {
 base::Result<NatsContext> read_nats_context(const std::string& name,
                                             const Environment& environment = process_environment());
 
+// Returns the name of the context that the nats CLI would use without --context: $NATS_CONTEXT, or
+// else the one that `nats context select` has written to nats/context.txt. Empty if there is none.
+// Source: github.com/nats-io/natscli nats/main.go
+std::string selected_nats_context(const Environment& environment = process_environment());
+
+// Returns whether `auth` has a user, a token, an NKey or a credentials file. Ignores its context.
+bool has_credentials(const Auth& auth);
+
 // Returns a copy of `auth` whose unset fields are filled in from the nats CLI context named by
 // `auth.context`, if any.
 base::Result<Auth> with_context(const Auth& auth,

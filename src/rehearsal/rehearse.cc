@@ -293,6 +293,8 @@ base::Result<Verdict> rehearse_in_sandbox(const commands::Settings& settings,
   const auto& plan = running.sandbox.plan;
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
+  // The sandbox's plan has the credentials for its servers, which may differ from the real ones.
+  in_sandbox.auth = in_sandbox.system = {};
   commands::Session session(in_sandbox, plan);
   auto omitted = omitted_parts(model, running.sandbox);
   omitted.insert(omitted.end(), validation.untested.begin(), validation.untested.end());
@@ -530,8 +532,7 @@ std::string first_line_of(const std::string& text) {
 
 commands::RehearsalResult not_rehearsed(const std::string& cause) {
   return {.text = fmt::format("The rehearsal could not run, so the upgrade is untested.\nCause: "
-                              "{}\nRun `natsctl rehearse` for details. You may need to pass "
-                              "--from-binary\nor set TMPDIR to a private directory.",
+                              "{}\nRun `natsctl rehearse` for details.",
                               first_line_of(cause))};
 }
 

@@ -120,12 +120,12 @@ Result<plan::Release> find_release(const plan::Plan& plan,
     auto& executor = *sources.executors.at(node->name);
     if (!plan.policy.accept.covers(kUntrustedBinary.id, node->name) &&
         !is_own_server(executor, *node)) {
-      failures.push_back(
-          kUntrustedBinary.at(node->name,
-                              fmt::format("Downloading {} failed, so the rehearsal would have to "
-                                          "copy this server's binary and run it locally.",
-                                          version),
-                              "Pass a trusted binary with --from-binary, or set release.mirror."));
+      failures.push_back(kUntrustedBinary.at(
+          node->name,
+          fmt::format("Downloading {} failed, so the rehearsal would have to "
+                      "copy this server's binary and run it locally.",
+                      version),
+          "Set release.mirror, or pass a trusted binary to `natsctl rehearse --from-binary`."));
     } else if (auto release = use(copy_binary(executor, *node, sources.directory))) {
       if (const auto& report = sources.download.on_progress)
         report(fmt::format("the download failed, so the rehearsal is using the binary from {}",
@@ -140,8 +140,8 @@ Result<plan::Release> find_release(const plan::Plan& plan,
     return plan::Release();
   }
   return Error(ErrorCode::not_found,
-               fmt::format("no binary found for nats-server {}, which {} is running: {}; specify "
-                           "one with --from-binary",
+               fmt::format("no binary found for nats-server {}, which {} is running: {}; pass "
+                           "one to `natsctl rehearse --from-binary`",
                            version,
                            nodes.front()->name,
                            base::join(causes, "; ")));

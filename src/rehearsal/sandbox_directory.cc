@@ -22,7 +22,10 @@ base::Result<std::unique_ptr<SandboxDirectory>> SandboxDirectory::create() {
   if (::mkdtemp(name.data()) == nullptr) {
     return base::Error(
         base::ErrorCode::io,
-        fmt::format("cannot create the sandbox directory {}: {}", name, base::reason_of(errno)));
+        fmt::format(
+            "cannot create the sandbox directory {}: {}; set TMPDIR to a writable directory",
+            name,
+            base::reason_of(errno)));
   }
   return std::make_unique<SandboxDirectory>(name);
 }

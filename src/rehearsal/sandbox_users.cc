@@ -4,7 +4,6 @@
 #include "base/files.h"
 #include "config/config_editor.h"
 #include "nats/nkey.h"
-#include "nats/protocol.h"
 
 namespace rehearsal {
 
@@ -16,8 +15,8 @@ base::Result<std::map<std::string, plan::Auth>> add_users(std::vector<SandboxSer
   TRY(base::write_file(file, password, base::FileMode::secret));
   std::map<std::string, plan::Auth> credentials;
   for (const auto& account : accounts) {
-    const auto name = account == nats::kGlobalAccount ? "natsctl" : "natsctl-" + account;
-    auto& auth = credentials[account];  // stays empty if authentication is disabled
+    const auto name = "natsctl-" + account;  // the temporary node has a user "natsctl"
+    auto& auth = credentials[account];       // stays empty if authentication is disabled
     for (auto& server : servers) {
       if (config::ConfigEditor(server.original_config).add_user(account, name, password))
         auth = {.user = name, .password = {.file = file}};

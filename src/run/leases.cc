@@ -120,7 +120,7 @@ std::string Leases::find_obstacle(const Copy& copy) const {
   const bool takes_over = options_.take_over && !renewed_;
   if (!copy.document) {
     if (takes_over) return {};
-    return fmt::format("the run record at {} is invalid: {}; --take-over discards it",
+    return fmt::format("the run record at {} is invalid: {}; a run with --take-over discards it",
                        copy.store->name(),
                        copy.document.error().what);
   }
@@ -135,7 +135,7 @@ std::string Leases::find_obstacle(const Copy& copy) const {
     return options_.is_alive(lease["process"].text()) ? text : "";
   if (takes_over) return {};
   return fmt::format(
-      "{}; if that process is no longer running, wait {} or pass --take-over",
+      "{}; if that process is no longer running, wait {} or start the next run with --take-over",
       text,
       base::format_duration(std::chrono::ceil<std::chrono::seconds>(*expires - clock_.wall())));
 }

@@ -129,15 +129,30 @@ std::string command_line(const std::string& state_dir, Arguments arguments) {
   return "natsctl " + base::shell_line(arguments);
 }
 
-Arguments arguments_of_repair(Arguments arguments) {
-  std::erase_if(arguments, [](const auto& word) {
-    return word == "--yes" || word == "-y" || word == "--dry-run" ||
-           word.starts_with("--keep-online=");
-  });
-  for (const auto* name : {"--playbook", "--keep-online"}) {
-    if (const auto option = std::ranges::find(arguments, name); arguments.end() - option >= 2)
-      arguments.erase(option, option + 2);
+Arguments without_options(Arguments arguments, const Arguments& flags, const Arguments& valued) {
+  for (auto at = arguments.begin(); at != arguments.end();) {
+    const auto name = at->substr(0, at->find('='));
+    const bool has_value = name == *at && base::contains(valued, name) && at + 1 != arguments.end();
+    const bool is_omitted = base::contains(flags, name) || base::contains(valued, name);
+    at = is_omitted ? arguments.erase(at, at + (has_value ? 2 : 1)) : at + 1;
   }
+  return arguments;
+}
+
+Arguments arguments_of_repair(Arguments arguments) {
+  arguments = without_options(
+      std::move(arguments),
+      {"-y", "--yes", "--dry-run", "--rehearse", "--reboot", "--outdated", "-w", "--watch"},
+      {"--to",
+       "--binary",
+       "--image",
+       "--via",
+       "--playbook",
+       "--keep-online",
+       "--only",
+       "--run",
+       "--run-local",
+       "--interval"});
   constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
   const auto command = std::ranges::find_first_of(arguments, kCommands);
   if (command == arguments.end()) return {};

@@ -35,6 +35,11 @@ std::string describe_servers_not_rolled_back(const RunState& state);
 // string.
 std::string describe_wait(const RunState& state);
 
+// Returns `arguments` without the given options. Those in `valued` are removed with their values.
+std::vector<std::string> without_options(std::vector<std::string> arguments,
+                                         const std::vector<std::string>& flags,
+                                         const std::vector<std::string>& valued);
+
 // Converts another command's arguments into those of `natsctl repair` for the same cluster. Returns
 // an empty list if the command cannot be converted.
 std::vector<std::string> arguments_of_repair(std::vector<std::string> arguments);

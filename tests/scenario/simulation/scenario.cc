@@ -62,7 +62,12 @@ Scenario::Scenario() : variables_(prefer_memory()) {
   variables_.emplace_back("XDG_STATE_HOME", directory_ / kState);
   for (const auto* name : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"})
     variables_.emplace_back(name, directory_ / "home");
-  for (const auto* name : {"NATSCTL_ACCEPT", "NATSCTL_NOTIFY", "NATSCTL_RELEASE_MIRROR", "COLUMNS"})
+  for (const auto* name : {"NATSCTL_ACCEPT",
+                           "NATSCTL_NOTIFY",
+                           "NATSCTL_RELEASE_MIRROR",
+                           "NATS_CONTEXT",
+                           "NATS_TOKEN",
+                           "COLUMNS"})
     variables_.emplace_back(name, "");
   variables_.emplace_back("no_proxy", "*");
   variables_.emplace_back("TZ", "UTC");

@@ -193,6 +193,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(support::ended_with(result,
                               temporary ? run::Reason::not_ready : run::Reason::rehearsal_failed));
     CHECK(result.has(verdict));
+    CHECK_FALSE(result.has("--from-binary"));
     CHECK(testbed.server_ids() == ids);
   }
 

@@ -5,6 +5,8 @@
 #include "tests/support/findings.h"
 #include "tests/system/e2e/kills.h"
 
+#include <csignal>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -104,6 +106,48 @@ TEST_CASE("passwords in server arguments never appear in the output or the run d
     CHECK(testbed.version(node) == options.to.version);
     CHECK(testbed.varz(node)["auth_required"].boolean());
   }
+}
+
+TEST_CASE("a token from a file or from $NATS_TOKEN serves a whole run, and is never recorded") {
+  auto options = e2e::quick();
+  options.users = fmt::format("authorization {{ token: {} }}\n", kPassword);
+  options.plan = "probe: {}\n";
+  Testbed testbed(options);
+  testbed.up();
+  {
+    const support::ScopedVariable wrong("NATS_TOKEN", "wrong");
+    CHECK(testbed.natsctl({"check", testbed.plan()}).has("the token in $NATS_TOKEN was rejected"));
+  }
+
+  std::vector<std::string> upgrade = {"upgrade", "--yes", testbed.plan(), "--log-level", "debug"};
+  std::string variable = kPassword;
+  SUBCASE("the variable") {}
+  SUBCASE("the file overrides the variable") {
+    variable = "wrong";
+    upgrade.insert(upgrade.end(), {"--token-file", testbed.file("token", kPassword)});
+  }
+  const support::ScopedVariable token("NATS_TOKEN", variable);
+  testbed.kill_at("before step_started B/restart-node");
+  const auto killed = testbed.natsctl(upgrade);
+  REQUIRE_MESSAGE(killed.exit_code == 128 + SIGKILL, killed.text);
+  testbed.kill_at("");
+  const auto resumed = testbed.natsctl({"resume", "--log-level", "debug"});
+  CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+
+  CHECK_FALSE(killed.has(kPassword));
+  CHECK_FALSE(resumed.has(kPassword));
+  for (const auto& entry : fs::directory_iterator(testbed.newest_run()))
+    CHECK_MESSAGE(base::read_or_empty(entry.path()).find(kPassword) == std::string::npos, entry);
+}
+
+TEST_CASE("a rehearsal uses the sandbox's credentials, not the token of the real servers") {
+  auto options = e2e::quick();
+  options.users = fmt::format("authorization {{ token: {} }}\n", kPassword);
+  const Testbed testbed(options);
+  testbed.up();
+  const auto result = testbed.natsctl(
+      {"rehearse", testbed.plan(), "--token-file", testbed.file("token", kPassword)});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
 }
 
 TEST_CASE("rejected credentials are reported with the server, and no run starts") {

@@ -112,9 +112,10 @@ TEST_SUITE("installed program") {
     for (const auto& command : completions({""})) {
       CAPTURE(command);
       CHECK(page("natsctl").find("natsctl-" + command + "(1)") != std::string::npos);
-      const auto help = natsctl({command, "--help"}).output;
+      const auto help = natsctl({command, "--help-all"}).output;
+      const auto pages = page("natsctl-" + command) + page("natsctl");
       for (std::sregex_iterator at(help.begin(), help.end(), option), end; at != end; ++at)
-        CHECK(page("natsctl-" + command).find(at->str()) != std::string::npos);
+        CHECK(pages.find(at->str()) != std::string::npos);
     }
   }
 

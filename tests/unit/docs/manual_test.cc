@@ -10,9 +10,11 @@
 #include "plan/plan_reader.h"
 #include "playbook/playbook_reader.h"
 #include "run/exit_code.h"
+#include "run/recovery_options.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
+#include <algorithm>
 #include <map>
 #include <regex>
 #include <set>
@@ -39,6 +41,21 @@ std::string natsctl(std::vector<std::string> words) {
   REQUIRE(result);
   REQUIRE(result->ok());
   return std::string(base::trim(result->output));
+}
+
+// Returns the full help of a command, without the options of natsctl itself at its end.
+std::string own_help(const std::string& command) {
+  const auto help = natsctl({command, "--help-all"});
+  return std::string(base::trim(help.substr(0, help.find("\nGlobal options:"))));
+}
+
+// Returns the options that a help text lists, each with whether it takes a value.
+std::map<std::string, bool> options_in(const std::string& help) {
+  static const std::regex option("\n  (?:-[a-z], )?(--[a-z-]+)( [A-Z[])?");
+  std::map<std::string, bool> options;
+  for (std::sregex_iterator at(help.begin(), help.end(), option), end; at != end; ++at)
+    options[at->str(1)] = (*at)[2].matched;
+  return options;
 }
 
 std::vector<Json> finding_kinds() {
@@ -147,7 +164,7 @@ TEST_SUITE("manual") {
   TEST_CASE("the reference of commands is current") {
     auto text = "# Commands\n\n```\n" + natsctl({"--help-all"}) + "\n```\n";
     for (const auto& command : cli::command_table())
-      text += fmt::format("\n## {}\n\n```\n{}\n```\n", command.name, natsctl({command.name, "-h"}));
+      text += fmt::format("\n## {}\n\n```\n{}\n```\n", command.name, own_help(command.name));
     check_reference("commands.md", text);
   }
 
@@ -191,28 +208,114 @@ TEST_SUITE("manual") {
     }
 
     std::map<std::string, std::set<std::string>> offered;
-    const std::regex option("\n  (?:-[a-z],)?(--[a-z-]+)");
+    const auto global = options_in(natsctl({"--help-all"}));
     for (const auto& command : cli::command_table()) {
-      const auto help = natsctl({command.name, "-h"});
-      for (std::sregex_iterator at(help.begin(), help.end(), option), end; at != end; ++at)
-        offered[at->str(1)].insert(command.name);
+      for (const auto& [name, has_value] : options_in(own_help(command.name))) {
+        if (!global.contains(name)) offered[name].insert(command.name);
+      }
     }
     for (const auto& [name, commands] : offered) {
-      const bool is_shared = commands.size() > 1 && !name.starts_with("--help");
       CAPTURE(name);
-      if (is_shared || expected.contains(name)) CHECK(commands == expected[name]);
+      if (commands.size() > 1 || expected.contains(name)) CHECK(commands == expected[name]);
     }
     CHECK(offered.size() > expected.size());
   }
 
-  TEST_CASE("the help fits one screen, and names every command") {
+  TEST_CASE("the help names every command") {
     const auto help = natsctl({"--help"});
-    const auto lines = base::split(help, '\n');
-    CHECK(lines.size() < 24);
-    for (const auto& line : lines)
-      CHECK_MESSAGE(line.size() <= 80, line);
     for (const auto& command : cli::command_table())
       CHECK(help.find(command.name) != std::string::npos);
+  }
+
+  TEST_CASE("every help fits 80 columns, and every short help fits 24 rows") {
+    const auto check = [](const std::vector<std::string>& words) {
+      CAPTURE(words.front());
+      const auto lines = base::split(natsctl(words), '\n');
+      if (words.back() == "--help") CHECK(lines.size() < 24);
+      for (const auto& line : lines)
+        CHECK_MESSAGE(line.size() <= 80, line);
+    };
+    for (const auto* option : {"--help", "--help-all"}) {
+      check({option});
+      for (const auto& command : cli::command_table())
+        check({command.name, option});
+    }
+  }
+
+  TEST_CASE("the help of a main command begins with examples, and the full help continues it") {
+    const auto global = options_in(natsctl({"--help-all"}));
+    for (const auto& command : cli::command_table()) {
+      CAPTURE(command.name);
+      const auto help = natsctl({command.name, "--help"});
+      const auto full = natsctl({command.name, "--help-all"});
+      CHECK(full.starts_with(help.substr(0, help.rfind("\n\n"))));
+      const auto options = options_in(full);
+      CHECK(std::ranges::includes(options, global));
+      if (command.group.empty() || options.contains("--ssh"))
+        CHECK(help.find("Examples:\n  natsctl " + command.name) < help.find("ptions:\n"));
+    }
+    const auto common = options_in(natsctl({"upgrade", "--help"}));
+    for (const auto* name : {"--to", "--context", "--user", "--token-file", "--creds"})
+      CHECK_MESSAGE(common.contains(name), name);
+  }
+
+  TEST_CASE("every example in the help is a valid command line") {
+    auto helps = natsctl({"--help"});
+    for (const auto& command : cli::command_table())
+      helps += natsctl({command.name, "--help"});
+    static const std::regex example("\n  natsctl ([^#\n]*)");
+    int count = 0;
+    for (std::sregex_iterator at(helps.begin(), helps.end(), example), end; at != end; ++at) {
+      // natsctl reports the missing value only if the rest is valid, and then runs nothing.
+      const auto script = "exec \"$0\" " + at->str(1) + " --state-dir --verbose";
+      const auto result = base::run_command({{"sh", "-c", script, support::in_build("natsctl")}});
+      REQUIRE(result);
+      CHECK_MESSAGE(result->output.starts_with("natsctl: --state-dir: expected DIR"),
+                    at->str(1) << ": " << result->output);
+      ++count;
+    }
+    CHECK(count > 20);
+  }
+
+  TEST_CASE("a suggested repair keeps exactly the options that repair has") {
+    const auto of_repair = options_in(natsctl({"repair", "--help-all"}));
+    for (const std::string command : {"check", "restart", "status", "upgrade"}) {
+      for (const auto& [name, has_value] : options_in(natsctl({command, "--help-all"}))) {
+        std::vector<std::string> given = {command, name, "value", "plan.yaml"};
+        if (!has_value) std::erase(given, "value");
+        auto expected = given;
+        expected.front() = "repair";
+        if (!of_repair.contains(name) || name == "--yes" || name == "--dry-run")
+          expected = {"repair", "plan.yaml"};
+        CHECK(base::join(run::arguments_of_repair(given), " ") == base::join(expected, " "));
+      }
+    }
+  }
+
+  TEST_CASE("a message names an option only if its command has it") {
+    std::map<std::string, std::map<std::string, bool>> options;
+    for (const auto& command : cli::command_table())
+      options[command.name] = options_in(natsctl({command.name, "--help-all"}));
+    // An option belongs to the last command that its line names, or else to the running one.
+    static const std::regex mention(R"(natsctl ([a-z-]+)|\b(nats|prlimit|kubectl) |(--[a-z-]+))");
+    const auto check_line = [&](const std::string& line, const std::string& typed, auto owner) {
+      for (std::sregex_iterator at(line.begin(), line.end(), mention), end; at != end; ++at) {
+        const auto name = at->str(3);
+        if ((*at)[2].matched) return;
+        if (options.contains(at->str(1))) owner = at->str(1);
+        if (name.empty() || name == "--help" || typed.find(name) != std::string::npos) continue;
+        CHECK_MESSAGE(options.at(owner).contains(name), typed << "\n" << line);
+      }
+    };
+    for (const auto& file : fs::directory_iterator(support::in_project("tests/scenario/cases"))) {
+      std::string typed;
+      for (const auto& line : base::split(base::read_or_empty(file.path()), '\n')) {
+        if (!line.starts_with("|")) typed = line;
+        if (!line.starts_with("|") || !typed.starts_with("$ natsctl ")) continue;
+        const auto command = base::split(typed, ' ').at(2);
+        if (options.contains(command) && command != "explain") check_line(line, typed, command);
+      }
+    }
   }
 
   TEST_CASE("the reference of plan keys is current") {

@@ -26,6 +26,8 @@ TEST_CASE(
     return rehearsal::find_releases(plan, {}, cluster, {{}, executors, {}, copies.path()});
   };
   CHECK(support::problem_ids(find()->risks) == support::Ids{"untrusted-binary"});
+  // `natsctl upgrade` shows this remedy too, and has no such option.
+  CHECK(find()->risks.front().remedy.find("natsctl rehearse --from-binary") != std::string::npos);
   SUBCASE("the official release needs no acceptance") {}
   SUBCASE("it is preferred after an acceptance, too") {
     plan.policy.accept.add("untrusted-binary");
