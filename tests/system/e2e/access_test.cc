@@ -188,7 +188,13 @@ TEST_SUITE("e2e: access") {
       });
     }
     const auto restart_with = [&](const std::string& creds) {
-      return testbed.natsctl({"restart", "--yes", testbed.plan(), "--creds", testbed.path(creds)});
+      return testbed.natsctl({"restart",
+                              "--yes",
+                              testbed.plan(),
+                              "--keep-online",
+                              "all",
+                              "--creds",
+                              testbed.path(creds)});
     };
     const auto refused = restart_with("creds/red.creds");
     CHECK_MESSAGE(support::finds(refused.text, "stream-offline"), refused.text);
