@@ -171,7 +171,12 @@ void check_duplicates(findings::Findings& found, const Input& input) {
               "Node {} uses the same server name, '{}'.", same_name->second, varz->server_name),
           "Set a unique server_name in each config."));
     }
-    if (input.plan.cluster_of(node.name).empty()) by_cluster.emplace(varz->cluster.name, node.name);
+    // /varz keeps the generated name from before the servers agreed on one, so routes decide first.
+    const auto is_listed = [&](const std::string& id) { return by_id.contains(id); };
+    const bool has_listed_peer =
+        std::ranges::any_of(cluster::route_peers(*input.now.find(node.name)), is_listed);
+    if (input.plan.cluster_of(node.name).empty() && !has_listed_peer)
+      by_cluster.emplace(varz->cluster.name, node.name);
   }
 
   if (by_cluster.size() < 2) return;

@@ -61,6 +61,17 @@ TEST_SUITE("checks: cluster") {
     CHECK(finds(findings(checks::check_cluster), "generated-cluster-name"));
   }
 
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "servers with different generated names are one cluster if they have a route") {
+    plan.cluster.clear();
+    cluster.change("A", [](auto& a) { a.cluster = "nJ8GUjxW33OFK3ZuuJkVCY"; });
+    cluster.change("B", [](auto& b) { b.cluster = "t9S8UjxW33OFK3ZuuJkVCY"; });
+    CHECK_FALSE(finds(findings(checks::check_cluster), "wrong-server"));
+    cluster.change("A", [](auto& a) { a.cut_off = {"B"}; });
+    cluster.change("B", [](auto& b) { b.cut_off = {"A"}; });
+    CHECK(finds(findings(checks::check_cluster), "wrong-server"));
+  }
+
   TEST_CASE_FIXTURE(CheckFixture, "insufficient capacity for the clients of a server is noted") {
     cluster.change("A", [](auto& a) { a.clients = {"one", "two"}; });
     cluster.change("B", [](auto& b) { b.max_connections = 1; });
