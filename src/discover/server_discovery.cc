@@ -121,7 +121,8 @@ class ClusterSearch {
 
     found_.has_system_account =
         found_.has_system_account || std::ranges::any_of(servers(), [](const auto& server) {
-          return !server.monitor && !server.is_reported_only && !is_temp_node(server);
+          return !server.monitor && !server.is_reported_only && !server.installation.is_down &&
+                 !is_temp_node(server);
         });
     complete_servers();
     settle_addresses(servers(), access_);
@@ -691,7 +692,7 @@ class ClusterSearch {
     if (running == servers().end()) return no_running_server_error();
     const auto model = *running;
     const auto add_unit_on = [&](const std::string& host) {
-      if (has_member_on(host)) return;
+      if (has_member_on(host) || host_errors_.contains(host)) return;
       const auto unit = platform::inspect_unit_like(model.installation, host);
       if (unit && unit->is_retired) retired_hosts_.insert(host);
       if (unit && !unit->is_retired) add_down_member(*unit, model);
