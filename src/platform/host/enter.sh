@@ -6,7 +6,8 @@
 while read -r key _ self _ && [ "$key" != Uid: ]; do :; done </proc/self/status
 worker=65530
 load_argument='script=$1; shift; eval "$script"'
-load_input='script=$(dd bs="$1" count=1 iflag=fullblock 2>/dev/null); shift; eval "$script"' # leaves the rest of stdin to the script
+# Leaves the rest of stdin to the script. dd is the first program that root's shell runs, so it fails if sudoers has noexec.
+load_input='script=$(dd bs="$1" count=1 iflag=fullblock 2>/dev/null) || { echo "$0 cannot run programs" >&2; exit 1; }; shift; eval "$script"'
 
 quote() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
 describe_login() { export -p; printf 'cd %s 2>/dev/null\n' "$(quote "$PWD")"; } # -> a script that restores the operator's environment

@@ -47,8 +47,11 @@ access_file() {
   [ "$1" = 5 ] || return "$1"
   case $distrust in
     unnamed) refuse_unnamed ;;
-    redirectable) refuse "user ${writer%%:*} cannot write $file, and root does not, because another user can redirect its path;" \
-      "check where the path leads, and make sure that only root can modify its directories" ;;
+    redirectable)
+      describe_shared_parts "$file"
+      remedy=${chmod_command:+run \`$chmod_command\` on the host}
+      refuse "user ${writer%%:*} cannot write $file, and root does not, because others can redirect its path at $shared_parts;" \
+        "${remedy:-check where the path leads, and make sure that only root can modify its directories}" ;;
     *) refuse "$file: Permission denied" ;;
   esac
 }

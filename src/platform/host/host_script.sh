@@ -62,8 +62,9 @@ journal() ( unit=$1 && shift && operate_as "$manager" journal "$unit" $scope "$@
 # The worker can only become root again if programs may gain privileges.
 ! is_root || ! grep -q '^NoNewPrivs:.1' /proc/self/status ||
   refuse "root cannot separate its privileges while no_new_privs is set; run natsctl as the server's user, or without that restriction"
-check_visibility() { # The worker has no exception from hidepid.
-  ! is_root || [ -e /proc/1/stat ] || refuse "/proc is mounted with hidepid, which hides the server; run natsctl as the server's user"
+check_visibility() { # See switch_to_worker in root.sh.
+  ! is_root || [ -e /proc/1/stat ] || refuse "/proc is mounted with hidepid, which hides the server from natsctl's unprivileged worker;" \
+    "to exempt only that worker, run \`sudo mount -o remount,hidepid=2,gid=$worker /proc\` on the host, and add gid=$worker to /etc/fstab"
 }
 
 not_inspectable() { # PID

@@ -69,6 +69,27 @@ is_shared() {
   return 1
 }
 
+# PATH: for a refusal, sets `shared_parts` to the directories that other users can modify, such as "/usr/local (group staff)". Sets
+# `chmod_command` to the command that changes this if only groups can, since anything else needs a closer look.
+describe_shared_parts() {
+  shared_parts='' chmod_command='sudo chmod g-w'
+  while read -r line; do
+    part=/${line#*/} names=''
+    for entry in ${line%%/*}; do
+      case $entry in user:*) database=passwd ;; *) database=group ;; esac
+      case $entry in *:*) entry="${entry%:*} $({ getent $database -- "${entry#*:}" || echo "${entry#*:}"; } | cut -d: -f1)" ;; esac
+      names=${names:+$names, }$entry
+    done
+    [ -n "$names" ] && shared_parts="${shared_parts:+$shared_parts, }$part ($names)" || continue
+    case $part in *[!A-Za-z0-9/._-]*) part=$(quote "$part") ;; esac
+    chmod_command="$chmod_command $part"
+  done <<END
+$(root writers "$1" parts 2>/dev/null | awk '!seen[$0]++')
+END
+  case $shared_parts in '' | *'(user '* | *'(everybody)'*) chmod_command= ;; esac
+  shared_parts=${shared_parts:-${1%/*} (everybody)}
+}
+
 # FILE WRITER: true if the file may name paths for that identity to write, because no other user can edit it
 is_reliable() { ! is_shared "$1" || { [ "$2" != 0 ] && [ "$(only_writer "$1" "$writers $editors")" = "$2" ]; }; }
 

@@ -10,6 +10,8 @@
 # Exit status 3 means that the operation was refused. Add every new operation to tests/unit/platform/root_script_test.cc.
 set -fu
 umask 022
+newline='
+'
 while read -r key _ self _ && [ "$key" != Uid: ]; do :; done </proc/self/status
 
 refuse() { printf '%s\n' "$*" >&2; exit 3; }
@@ -19,10 +21,11 @@ check_number() { case $1 in '' | *[!0-9]*) refuse "$1 is not a number" ;; esac; 
 
 # PATH: sets `writers` to those who can redirect the path, such as "user:101 group:50 everybody", and `editors` to those who can modify
 # the file at its end. Root and the operator do not count. An ACL that grants write access shows in the group bits. Sets `missing` to the
-# first part that does not exist, and `exposed` if the path ends in a directory like /tmp, where anybody can add a name.
+# first part that does not exist, and `exposed` if the path ends in a directory like /tmp, where anybody can add a name. For messages,
+# `parts` has a line for each part that has writers, such as " group:50 /usr/local".
 find_writers() {
   case $1 in /*) ;; *) refuse "$1 is not an absolute path" ;; esac
-  rest=$1/ at='' links=0 missing='' writers='' editors='' exposed=''
+  rest=$1/ at='' links=0 missing='' writers='' editors='' exposed='' parts=''
   set -- /
   while [ -n "$rest" ]; do
     name=${rest%%/*} rest=${rest#*/}
@@ -43,8 +46,9 @@ find_writers() {
       [!ds-]* | ????????w*) found=' everybody' ;;
       ?????w*) found="$found group:${ids#*:}" ;;
     esac
-    case $exposed$entry in [s-]*) editors=$found ;; *) writers=$writers$found ;; esac
+    case $exposed$entry in [s-]*) editors=$found ;; *) writers=$writers$found parts=$parts${found:+$found $1$newline} ;; esac
     case $entry in d????????[tT]*) exposed=exposed ;; *) exposed= ;; esac
+    shift
   done
 }
 
@@ -70,7 +74,10 @@ make_directory() { # DIRECTORY: mkdir follows no symlink, so it is safe even whe
 
 give() { [ -z "$1" ] || chown "$1" "$2" 2>/dev/null || [ "$self" != 0 ]; } # OWNER FILE, which this script has just created
 
-op_writers() { find_writers "$1" && printf '%s\n' "$writers/$editors/${exposed:+${missing:+missing-}exposed}"; } # PATH
+op_writers() { # PATH [parts]
+  find_writers "$1"
+  if [ -n "${2-}" ]; then printf %s "$parts"; else printf '%s\n' "$writers/$editors/${exposed:+${missing:+missing-}exposed}"; fi
+}
 
 op_inspect() { # PATH COMMAND OPTION...: runs a command that only reads
   path=$1
@@ -244,20 +251,25 @@ switch_to() { # IDENTITY: sets `switch` to the command prefix
   [ "$1" = 0 ] || [ "$4" = -all ] || switch="$switch --ambient-caps $4"
 }
 
-worker=65530:65530::-all,+setuid,+setgid
+# With hidepid, only the group in the mount option gid= sees the processes of other users, so the worker joins it. The kernel omits that
+# option for root's group, which the worker must not have. Source: proc(5).
+switch_to_worker() {
+  group=$(sed -n '\,^[^ ]* /proc proc ,h; $ { g; s/.*,gid=\([0-9]*\),hidepid=.*/\1/p; }' /proc/self/mounts)
+  switch_to "65530:65530:$group:-all,+setuid,+setgid"
+}
 
 op_work() { # DIRECTORY COMMAND...: runs it as the worker. DIRECTORY is descriptor 8 if it exists and `guard` would accept it.
   exec 8<&-
   [ ! -d "$1" ] || { find_writers "$1" && [ -z "$writers$exposed$missing" ] && exec 8<"$1"; }
   shift
-  switch_to $worker && exec $switch -- "$@"
+  switch_to_worker && exec $switch -- "$@"
 }
 
 # SCOPE LOCK LOG COMMAND...: the same in a session of its own, and outside natsctl's login session or service, whose processes systemd
 # may end. LOCK is descriptor 9, and LOG is stderr, unless they are empty.
 op_job() {
   switch='' outside=${1:+systemd-run --user}
-  [ "$self" != 0 ] || { switch_to $worker && outside=systemd-run; }
+  [ "$self" != 0 ] || { switch_to_worker && outside=systemd-run; }
   outside=${outside:+$outside --scope --quiet --description=natsctl}
   [ -d /run/systemd/system ] && $outside true 2>/dev/null || outside=
   umask 077

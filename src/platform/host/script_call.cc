@@ -61,6 +61,12 @@ Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   return {};
 }
 
+std::string sudoers_remedy(std::string_view setting) {
+  return fmt::format(
+      "add `Defaults:USER {}` for natsctl's user to the end of the sudoers file, with visudo",
+      setting);
+}
+
 HostQuery cache_key(HostQuery verb, const std::string& input) {
   if (!input.empty()) verb.push_back(input);
   return verb;
@@ -168,6 +174,8 @@ Error host_error(const std::string& host,
     remedy = get_root;
     if (spec.sudo && has("password is required"))
       remedy = "run natsctl in a terminal, use --sudo-password-file, or " + remedy;
+    if (spec.sudo && has("must have a tty")) remedy = sudoers_remedy("!requiretty");
+    if (has("natsctl-root cannot run programs")) remedy = sudoers_remedy("!noexec");
   } else if (has("No space left on device")) {
     remedy = "make sure there is enough free disk space in " + spec.dir.string();
   } else if (has("masked")) {

@@ -23,7 +23,10 @@ const findings::Kind kBinaryNotReplaceable(
      .explanation =
          "natsctl leaves the systemd unit unchanged and replaces the binary that it runs. This "
          "requires write access to the binary's directory and enough space for a second copy. If "
-         "/usr is read-only, point the unit at a binary in a writable location, such as /opt."});
+         "/usr is read-only, point the unit at a binary in a writable location, such as /opt."
+         "\n\nRoot writes nothing below a directory that a group can modify, even a group "
+         "without members. A unit, a container or a setgid program can give a process that group, "
+         "and the process could then redirect root's write to any file."});
 
 const findings::Kind kRestartChangesVersion(
     {.id = "restart-changes-version",
@@ -76,12 +79,15 @@ void check_replaceable(AuditReport& report, const UnitBinary& binary) {
                fmt::format("If the path is correct, add `AssertFileIsExecutable={}` to the [Unit] "
                            "section. Otherwise, restart the unit.",
                            binary.unnamed_path));
-  } else if (binary.is_redirectable) {
+  } else if (!binary.shared_directories.empty()) {
     report.add(
         kBinaryNotReplaceable,
-        fmt::format("Another user controls the path of {}, but cannot replace the file itself.",
-                    binary.path),
-        "Let only root modify the directories in the path, or give them all to one user.");
+        fmt::format("Root does not replace {}, because others can write to {}.",
+                    binary.path,
+                    binary.shared_directories),
+        binary.chmod_command.empty()
+            ? "Let only root modify the directories in the path, or give them all to one user."
+            : fmt::format("Run `{}` on the host.", binary.chmod_command));
   } else if (binary.loses_attributes) {
     report.add(kBinaryNotReplaceable,
                fmt::format("{} is in the directory of another user, who cannot give a new binary "
@@ -112,7 +118,8 @@ UnitBinary UnitBinary::read(const HostResponse& response) {
           .bytes = number_in(response, "bytes"),
           .free_bytes = 1024 * number_in(response, "free"),
           .is_protected = response.is_set("protected"),
-          .is_redirectable = !response.value("redirectable").empty(),
+          .shared_directories = response.value("redirectable"),
+          .chmod_command = response.value("chmod"),
           .loses_attributes = response.is_set("unpreserved"),
           .has_own_root = response.is_set("own_root"),
           .natsctl_is_root = response.is_set("root"),

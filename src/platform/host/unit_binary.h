@@ -28,10 +28,13 @@ namespace platform {
 struct UnitBinary {
   std::string path = {};  // with symlinks resolved; empty if unknown
   std::uint64_t bytes = 0;
-  std::uint64_t free_bytes = 0;   // free space on the binary's file system
-  bool is_protected = false;      // natsctl cannot replace the file
-  bool is_redirectable = false;   // another user controls the path but cannot replace the file
-  bool loses_attributes = false;  // that user cannot give a new file the same group or capabilities
+  std::uint64_t free_bytes = 0;  // free space on the binary's file system
+  bool is_protected = false;     // natsctl cannot replace the file
+  // The directories in the path that others can modify, if none of them can replace the file:
+  // "/usr/local (group staff)". `chmod_command` revokes that access, and is empty if it cannot.
+  std::string shared_directories = {};
+  std::string chmod_command = {};
+  bool loses_attributes = false;  // the path's owner cannot keep the file's group or capabilities
   bool has_own_root = false;      // the unit has RootDirectory= or RootImage=
   bool natsctl_is_root = false;   // directly or with sudo
   // The path that the process reports, if the unit names another one, or only root can replace it.

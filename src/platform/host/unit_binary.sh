@@ -351,7 +351,12 @@ describe_program() {
   field program "$file"
   describe_writer
   if [ -n "$distrust" ]; then
-    as_writer inspect "${file%/*}/" test -w 2>/dev/null || field "$distrust" "$named"
+    if ! as_writer inspect "${file%/*}/" test -w 2>/dev/null; then
+      case $distrust in
+        redirectable) describe_shared_parts "$named"; field redirectable "$shared_parts"; field chmod "$chmod_command" ;;
+        *) field unnamed "$named" ;;
+      esac
+    fi
     ! starts_other_binary || field unnamed "$named"
     keeps_attributes || echo "unpreserved yes"
   else # Nobody may write to an immutable file, and only root's test shows that.

@@ -10,6 +10,7 @@
 #include "tests/support/terminal_process.h"
 #include "tests/system/lab/cluster.h"
 
+#include <regex>
 #include <string>
 #include <vector>
 
@@ -161,6 +162,34 @@ TEST_SUITE("rehearsal: production hosts") {
            !done.has("continuing without")));  // with the binary of a member
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.on(i, "journalctl -u nats-server | grep -c 'Server is ready'") == "3\n");
+  }
+
+  TEST_CASE_FIXTURE(CarefulHosts,
+                    "a hardened host is upgraded once the printed remedies are applied") {
+    const auto words = with_password({"check", "--binary", support::new_server().binary});
+    // Returns the first command or setting in the refusal that begins with `start`.
+    const auto remedy_for = [&](const std::string& hardening, const std::string& start) {
+      cluster.on(0, hardening);
+      const auto refused = cluster.natsctl(words);
+      const auto text = std::regex_replace(refused.text, std::regex(R"(\s+)"), " ");
+      std::smatch match;
+      REQUIRE_MESSAGE(std::regex_search(text, match, std::regex("`(" + start + "[^`]+)`")), text);
+      CHECK(refused.exit_code != 0);
+      return base::replace_all(match.str(1), "sudo ", "");  // the test is root
+    };
+    for (const std::string setting : {"requiretty", "noexec"}) {
+      const auto line =
+          remedy_for("echo Defaults " + setting + " >/etc/sudoers.d/" + setting, "Defaults");
+      cluster.on(0, "echo '" + base::replace_all(line, "USER", "deploy") + "' >>/etc/sudoers");
+    }
+    cluster.on(0, remedy_for("mount -t proc -o hidepid=2 proc /proc", "sudo mount"));
+    cluster.on(0,
+               remedy_for("chgrp staff /opt /opt/nats; chmod 2775 /opt /opt/nats", "sudo chmod"));
+    cluster.on(1, "mount -t proc -o hidepid=2,gid=4713 proc /proc");
+
+    const auto done = cluster.natsctl(
+        with_password({"upgrade", "--binary", support::new_server().binary, "--yes"}));
+    CHECK_MESSAGE(done.exit_code == 0, done.text);
   }
 
   TEST_CASE_FIXTURE(CarefulHosts, "check reports sudo errors and a directory mounted with noexec") {

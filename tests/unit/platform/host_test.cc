@@ -165,6 +165,8 @@ TEST_SUITE("platform: hosts") {
         platform::host_error("h1", spec, denied).what.starts_with("h1: another user (use --sudo"));
     spec.sudo = true;
     CHECK(unmet("sudo: a password is required").what.find("sudoers") != std::string::npos);
+    CHECK(unmet("sudo: sorry, you must have a tty to run sudo").what.find("!requiretty") !=
+          std::string::npos);
   }
 
   TEST_CASE("the audit of a unit yields errors and notes") {

@@ -209,6 +209,29 @@ TEST_SUITE("platform: privileged writes") {
   }
 
   TEST_CASE_FIXTURE(AttackedHost,
+                    "a group-writable directory is refused with the command that fixes it") {
+    if (!can_attack()) return;
+    run(R"sh(mkdir -m 775 local; chgrp 4713 local; mv nats local/; named=$top/local/nats claimed=$top/local/nats
+serve; chmod g+w $named
+host program $state nats.service '' >program
+grep -xF "redirectable $top/local (group 4713), $named (group root)" program
+fix=$(sed -n 's/^chmod sudo //p' program)
+change process replace a '' '' $named/nats.conf 2>&1 | grep -F "sudo $fix"
+host activate $state nats.service 2.1.0 wait && exit 1
+diff -r before $named; $fix
+host activate $state nats.service 2.1.0 wait; cmp /bin/true $named/nats-server
+change process replace a '' '' $named/nats.conf)sh");
+  }
+
+  TEST_CASE_FIXTURE(AttackedHost, "chmod is not suggested for a directory of another user") {
+    if (!can_attack()) return;
+    run(R"sh(mkdir -m 775 local; mv nats local/; named=$top/local/nats claimed=$top/local/nats
+serve; chown 4712 $named
+host program $state nats.service '' >program
+grep -F "$named (user 4712)" program; grep -x 'chmod ' program)sh");
+  }
+
+  TEST_CASE_FIXTURE(AttackedHost,
                     "a unit with a wrapper can name its binary with AssertFileIsExecutable") {
     if (!can_attack()) return;
     run(R"sh(start $named/wrapper $claimed/nats-server

@@ -233,11 +233,14 @@ TEST_SUITE("platform: the root script") {
     if (!base::run_command({{"unshare", "--mount", "true"}})->ok())
       return support::skip("requires a mount namespace");
     CHECK(list_servers("").ok());
+    for (const std::string group : {"65530", "4713"})
+      CHECK(list_servers("mount -t proc -o hidepid=invisible,gid=" + group + " proc /proc;").ok());
     for (const auto& [restriction, cause] : std::map<std::string, std::string>{
              {"setpriv --no-new-privs", "no_new_privs"},
              {"mount --bind /dev/null $(command -v setpriv); hash -r;", "util-linux"},
              // Linux rejects this value before 5.8, where it would apply to all mounts.
-             {"mount -t proc -o hidepid=invisible proc /proc;", "hidepid"}}) {
+             {"mount -t proc -o hidepid=invisible proc /proc;", "gid=65530"},
+             {"mount -t proc -o hidepid=invisible,gid=0 proc /proc;", "gid=65530"}}) {
       const auto result = list_servers(restriction);
       CAPTURE(result.output);
       CHECK_FALSE(result.ok());

@@ -37,7 +37,7 @@ TEST_SUITE("platform: the program of a unit") {
                                  "unpreserved yes\n",
                                  "foreign /srv/nats-server\n",
                                  "unnamed /opt/nats-server\n",
-                                 "redirectable /opt/nats-server\n"}) {
+                                 "redirectable /opt (group staff)\n"}) {
       CAPTURE(obstacle);
       CHECK(support::problem_ids(audit_for("2.10.27", obstacle)) ==
             support::Ids{"binary-not-replaceable"});
