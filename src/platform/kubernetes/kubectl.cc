@@ -263,6 +263,20 @@ Result<std::string> Kubectl::logs(const std::string& pod,
   return std::move(response.body);
 }
 
+// The kubelet writes its own errors to the body, so that must be empty.
+// Source: kubernetes staging/src/k8s.io/cri-client/pkg/logs/logs.go, ReadLogs
+bool Kubectl::has_log_ended(const std::string& pod, const std::string& container) {
+  constexpr auto kTimeout = std::chrono::seconds(2);
+  const auto path = path_of("pod", pod);
+  if (!path) return false;
+  const auto response = proxy_->request(
+      {.path = fmt::format("{}/log?container={}&tailLines=0&follow=true", *path, container),
+       .timeout = kTimeout,
+       .max_duration = kTimeout});
+  return response && response->failure == net::HttpResponse::Failure::none &&
+         is_success(*response) && response->body.empty();
+}
+
 Result<std::string> Kubectl::exec(const std::string& pod,
                                   const std::string& container,
                                   const std::vector<std::string>& command,

@@ -96,6 +96,11 @@ class Kubectl {
                                  int lines,
                                  Instance instance = Instance::current);
 
+  // Returns true if the kubelet confirms that the container has exited, by ending a request that
+  // follows its log. Unlike the Pod's status, this is never stale. Returns false after two seconds
+  // if the container is running, and on any error.
+  bool has_log_ended(const std::string& pod, const std::string& container);
+
   // Runs a command in a container and returns its output. Spawns a kubectl process and does not
   // retry.
   base::Result<std::string> exec(const std::string& pod,

@@ -84,7 +84,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
   return {.name = "Pod " + pod.name,
           .installation = {.executor = spec,
                            .command = server_command(pod, next),
-                           .working_directory = "/",
+                           .working_directory = next["workingDir"].text("/"),
                            .host = host,
                            .address = host,
                            .image = pod.image,

@@ -184,7 +184,7 @@ Result<plan::fs::path> KubernetesExecutor::binary_path(const std::string& versio
 
 Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
   const auto found = TRY(client_.pod());
-  return found && found->running && process_of(*found) == id;
+  return found && process_of(*found) == id && termination_.is_server_running(*found);
 }
 
 Result<ServerExit> KubernetesExecutor::find_exit(const base::ProcessId& id) {
@@ -435,7 +435,7 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
   if (signal == Signal::lame_duck &&
       !has_lame_duck_prestop(container_in(pod.object["spec"], container_)))
     return drain_without_prestop(pod, grace);
-  if (!pod.terminating || signal == Signal::kill) TRY(kubectl_.remove(pod.object, grace));
+  if (!pod.terminating) TRY(kubectl_.remove(pod.object, grace));
   // Best effort: cut the drain short. Without exec permission, the drain runs to completion.
   if (signal != Signal::lame_duck)
     static_cast<void>(
@@ -459,7 +459,13 @@ Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
 Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& expected) {
   const auto pod = TRY(pod_of_server(expected));
   if (!stops_server(signal)) return signal_server(pod, signal);
-  return delete_pod(pod, signal, signal == Signal::kill ? kMinGracePeriod : pod.grace_period);
+  TRY(delete_pod(pod, signal, signal == Signal::kill ? kMinGracePeriod : pod.grace_period));
+  if (signal != Signal::kill || !pod.terminating) return {};
+  const auto has_exited = [&]() -> Result<bool> { return !TRY(runs(expected)); };
+  TRY(base::wait_until({node_.name + ": waiting for the server to exit within its grace period",
+                        deletion_grace_period(pod)},
+                       has_exited));
+  return {};
 }
 
 Error KubernetesExecutor::start_error(const Pod& pod) {
@@ -520,9 +526,11 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
     const bool is_next = found && !found->terminating;
     if (is_next && found->running) return true;
 
+    const auto stateful_set = TRY(client_.set(Age::recent));
+    if (found) TRY(termination_.force_if_overdue(stateful_set, *found));
     const auto* awaited = is_next ? "start" : found ? "be deleted" : "be created";
     const auto rejection =
-        blocked.update(kubectl_, TRY(client_.set(Age::recent)), found.value_or(Pod{.name = pod_}));
+        blocked.update(kubectl_, stateful_set, found.value_or(Pod{.name = pod_}));
     const auto& cause = is_next ? found->message : rejection;
     const auto state =
         fmt::format("waiting for Pod {} to {}{}", pod_, awaited, cause.empty() ? "" : ": " + cause);

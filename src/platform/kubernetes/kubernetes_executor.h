@@ -5,6 +5,7 @@
 #include "platform/executor.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/pod_termination.h"
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/trial_run.h"
 
@@ -25,8 +26,10 @@
 //             and only if the image differs. The running Pod is not affected
 //   restart   deletes the Pod, which the StatefulSet then recreates. The preStop hook starts lame
 //             duck mode; without such a hook, natsctl first runs `nats-server --signal`
-//   signal    also deletes the Pod if the signal stops the server
-//   start     waits for the new Pod, and deletes a Pod whose server fails to start
+//   signal    also deletes the Pod if the signal stops the server. Only the kubelet can kill the
+//             server of a terminating Pod, so Signal::kill then waits for the server to exit
+//   start     waits for the new Pod. Deletes a Pod whose server fails to start, or that only a
+//             sidecar keeps from terminating (pod_termination.h)
 //
 // All Pods share one template, so they all have the same active release. A Pod that is deleted
 // outside the run, for example by a Kubernetes node drain, comes back with the new release. The
@@ -123,6 +126,7 @@ class KubernetesExecutor final : public Executor {
   Kubectl kubectl_;
   StatefulSetClient client_;
   TrialRunner trials_{kubectl_};
+  PodTermination termination_{kubectl_, node_};
   std::mutex mutex_;                                  // protects first_read_
   std::map<plan::fs::path, std::string> first_read_;  // contents of mounted files
   std::map<std::string, base::CommandResult>

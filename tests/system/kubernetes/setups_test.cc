@@ -198,6 +198,59 @@ TEST_SUITE("kubernetes: setups") {
     shop.check_keeps_template(printed);
   }
 
+  TEST_CASE("a sidecar that ignores SIGTERM holds up a Pod only for the Pod's own grace period") {
+    const Installation shop;
+    for (const auto* release : {&old_server(), &new_server()})
+      shop.lab.image(kubernetes::image_of(*release), {"nats-server=" + release->binary.string()});
+    shop.lab.image("localhost/sleep:1", {"sleep=/bin/busybox"});
+    shop.lab.apply(base::replace_all(R"(
+apiVersion: v1
+kind: Service
+metadata: { name: nats }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: nats }
+  ports: [ { name: client, port: 4222 } ]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: nats }
+spec:
+  replicas: 3
+  serviceName: nats
+  selector: { matchLabels: { app.kubernetes.io/name: nats } }
+  template:
+    metadata: { labels: { app.kubernetes.io/name: nats } }
+    spec:
+      terminationGracePeriodSeconds: 10
+      containers:
+        - name: nats
+          image: IMAGE
+          args: [ -m, "8222", --cluster_name, shop, --cluster, "nats://0.0.0.0:6222", --routes,
+                  "nats://nats-0.nats:6222,nats://nats-1.nats:6222,nats://nats-2.nats:6222" ]
+          ports: [ { containerPort: 4222 }, { containerPort: 8222 } ]
+        - { name: setup, image: "localhost/sleep:1", args: [ "999999" ] }
+)",
+                                     "IMAGE",
+                                     kubernetes::image_of(old_server())));
+    shop.lab.kubectl({"rollout", "status", "statefulset", "nats", "--timeout=2m"});
+    support::eventually(
+        "the cluster is healthy",
+        [&] {
+          return shop.lab.on_laptop({"natsctl", "status", "--statefulset", "nats"}).exit_code == 0;
+        },
+        std::chrono::minutes(2));
+
+    const auto done = shop.upgrade();
+    INFO(done.text);
+    REQUIRE(done.exit_code == 0);
+    shop.check_all_ready_with(kubernetes::image_of(new_server()));
+    const auto events =
+        shop.lab.kubectl({"get", "events", "--field-selector=reason=PodForceDeleted", "-o=name"});
+    CHECK(std::ranges::count(events, '\n') == 3);
+  }
+
   TEST_CASE("a Bitnami-style subchart is upgraded under a quota with room for one trial Pod") {
     const Installation shop;
     const auto old_tag = old_server().version + "-debian-12-r3";

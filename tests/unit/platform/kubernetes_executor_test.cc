@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/wait.h"
 #include "checks/config_checks.h"
 #include "checks/test_config.h"
+#include "net/reachability.h"
 #include "platform/discovery.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/platform.h"
@@ -16,6 +18,7 @@
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 
+#include <csignal>
 #include <stop_token>
 
 #include <doctest/doctest.h>
@@ -218,6 +221,35 @@ const Json& strategy(const Json& set) {
 std::string template_image(const Json& set) {
   return set["spec"]["template"]["spec"]["containers"].items().front()["image"].text();
 }
+
+// A running Pod with a sidecar that ignores SIGTERM.
+struct PodsWithSidecar : Pods {
+  explicit PodsWithSidecar(int grace_seconds, const std::string& ports = "[]") {
+    auto object = set();
+    auto spec = object["spec"];
+    auto pods = spec["template"];
+    auto containers = pods["spec"]["containers"];
+    containers.push(
+        Json::object({{"name", "setup"}, {"image", "busybox"}, {"ports", *Json::parse(ports)}}));
+    pods.set("spec",
+             Json::object(
+                 {{"containers", containers}, {"terminationGracePeriodSeconds", grace_seconds}}));
+    spec.set("template", pods);
+    object.set("spec", spec);
+    REQUIRE(api().replace(object));
+    Pods::start_foreign();
+  }
+
+  base::ProcessId next_server() {
+    const auto id = executor->start({});
+    REQUIRE(id);
+    return *id;
+  }
+
+  bool is_old_pod_listed() const {
+    return get("pod", "nats-0")["metadata"]["deletionTimestamp"].is_text();
+  }
+};
 
 }  // namespace
 
@@ -735,6 +767,59 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(refused.error().what.find("ImagePullBackOff") != std::string::npos);
     CHECK(host.set()["spec"] == before["spec"]);
     CHECK(host.facts().running);
+  }
+
+  TEST_CASE("a sidecar that ignores SIGTERM gets only the Pod's own grace period") {
+    PodsWithSidecar host(10);
+    const auto requested = std::chrono::steady_clock::now();
+    const auto id = host.request_restart();
+    host.until_gone(id);
+    CHECK(host.is_old_pod_listed());
+    CHECK(host.next_server() != id);
+    CHECK(std::chrono::steady_clock::now() - requested >= std::chrono::seconds(10));
+    CHECK(base::contains(host.events(), "PodForceDeleted"));
+  }
+
+  TEST_CASE("a Pod is not force-deleted unless that is known to be safe") {
+    std::string ports = "[]";
+    bool is_server_slow = false;
+    bool is_log_denied = false;
+    SUBCASE("the server is still running") {
+      is_server_slow = true;
+    }
+    SUBCASE("the kubelet does not confirm the exit") {
+      is_log_denied = true;
+    }
+    SUBCASE("the Pod has a host port") {
+      ports = R"([{"containerPort":7777,"hostPort":7777}])";
+    }
+    PodsWithSidecar host(1, ports);
+    if (is_log_denied) host.configure("denied", "get pods/log");
+    // A server in lame duck mode has closed its client port, and here it has no other.
+    std::optional<net::OpenConnection> client;
+    if (is_server_slow) client.emplace(host.node.client);
+    const auto pid = static_cast<int>(host.get("pod", "nats-0")["process"]["pid"].integer());
+    const auto id = host.facts().running->id;
+    REQUIRE(host.executor->restart({.server = id, .stop_timeout = std::chrono::seconds(12)}));
+    if (is_server_slow) {
+      support::eventually("the port is closed",
+                          [&] { return !net::is_reachable(host.node.client); });
+      REQUIRE(::kill(pid, SIGSTOP) == 0);
+    }
+    CHECK(host.next_server() != id);
+    CHECK_FALSE(base::contains(host.events(), "PodForceDeleted"));
+  }
+
+  TEST_CASE("killing the server of a terminating Pod waits for the kubelet") {
+    Pods host;
+    host.start_foreign();
+    const auto id = host.facts().running->id;
+    const auto pid = static_cast<int>(host.get("pod", "nats-0")["process"]["pid"].integer());
+    REQUIRE(::kill(pid, SIGSTOP) == 0);
+    REQUIRE(host.executor->restart({.server = id, .stop_timeout = std::chrono::seconds(4)}));
+    REQUIRE(host.executor->signal(platform::Signal::kill, id));
+    const auto runs = host.executor->runs(id);
+    CHECK((runs && !*runs));
   }
 
   TEST_CASE("a Pod that merely has the name of a member is not taken for it") {

@@ -126,6 +126,10 @@ ApiResponse respond(FakeCluster& cluster, const ApiRequest& request) {
     return failure(403, fmt::format("{} \"{}\" is forbidden", kind, name));
   const auto now = cluster.find(kind, name);
   if (!now) return failure(404, fmt::format("{} \"{}\" not found", kind, name));
+  if (parameter(target, "follow") == "true") {
+    const bool has_ended = !cluster.is_running(*now) && cluster.allows("get", "pods/log");
+    return has_ended ? ApiResponse{.body = ""} : failure(504, "the log has not ended");
+  }
   if (parts.size() > 4)
     return {.body = cluster.log_of(*now, std::stoul(parameter(target, "tailLines")))};
   return method == "GET" ? with_object(*now) : change(cluster, method, kind, *now, body);

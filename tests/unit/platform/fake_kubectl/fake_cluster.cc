@@ -205,6 +205,9 @@ void FakeCluster::reconcile_pod(Json pod) {
   if (alive && leaving && now() > pod["endsBy"].integer()) ::kill(process_of(pod).pid, SIGKILL);
   if (alive || pod["status"].is_null()) return;
   const bool runs_to_its_end = pod["spec"]["restartPolicy"].text() == "Never";
+  // Every sidecar ignores SIGTERM. The status stays as it was until the kubelet has killed them.
+  const bool has_sidecar = pod["spec"]["containers"].items().size() > 1;
+  if (leaving && has_sidecar && now() <= pod["endsBy"].integer()) return;
   if (leaving) return erase("pods", name);
   if (!runs_to_its_end && pod.find("process")) {
     run(pod);  // the kubelet restarts it
@@ -291,7 +294,11 @@ void FakeCluster::run(Json pod) {
 void FakeCluster::end_pod(Json pod, const Json& grace) {
   const auto own = pod["spec"]["terminationGracePeriodSeconds"].integer(30);
   auto meta = pod["metadata"];
+  // A forced deletion does not wait for the kubelet, and any other second deletion has no effect.
+  if (grace.integer(own) == 0 && pod.find("endsBy")) return erase("pods", meta["name"].text());
+  if (pod.find("endsBy")) return;
   meta.set("deletionTimestamp", "now");
+  meta.set("deletionGracePeriodSeconds", grace.integer(own));
   pod.set("metadata", meta);
   pod.set("endsBy", now() + grace.integer(own) * 1000);
   if (pod.find("process") && base::is_alive(process_of(pod))) {
@@ -302,8 +309,12 @@ void FakeCluster::end_pod(Json pod, const Json& grace) {
   reconcile_pod(*find("pods", meta["name"].text()));
 }
 
+bool FakeCluster::is_running(const Json& pod) const {
+  return pod.find("process") && base::is_alive(process_of(pod));
+}
+
 void FakeCluster::signal(const Json& pod, int number) const {
-  if (pod.find("process") && base::is_alive(process_of(pod))) ::kill(process_of(pod).pid, number);
+  if (is_running(pod)) ::kill(process_of(pod).pid, number);
 }
 
 std::string FakeCluster::log_of(const Json& pod, std::size_t max_lines) const {

@@ -35,6 +35,7 @@ class FakeCluster {
   void work();
 
   void end_pod(base::Json pod, const base::Json& grace);
+  bool is_running(const base::Json& pod) const;  // its server, regardless of the status
   void signal(const base::Json& pod, int number) const;
   std::string log_of(const base::Json& pod, std::size_t max_lines) const;
   std::string program_of(const base::Json& pod) const;
