@@ -111,6 +111,9 @@ const std::vector<Check>& check_table() {
       {check_executors,
        live_cluster,
        {before_run, before_reload, before_replacement, before_recovery_restart}},
+      {check_orchestrators,
+       live_cluster,
+       {before_run, before_reload, before_replacement, before_rollback, before_recovery_restart}},
       {check_processes, live_cluster, {before_run}},
       {check_maintenance, live_cluster, {before_run}},
       {check_commands, live_cluster, {before_run, before_reload, before_recovery_restart}},
@@ -151,9 +154,11 @@ findings::Findings run_checks(const Input& input) {
     }
   }
 
-  // Missing permissions or a failed tunnel make other checks fail too. Report only the root cause.
+  // Missing permissions or a failed tunnel make other checks fail too, and an orchestrator makes
+  // their remedies pointless. Report only the root cause.
   const auto is_cause = [](const findings::Finding& finding) {
-    return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id;
+    return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id ||
+           finding.id == platform::kManagedContainer.id;
   };
   if (std::ranges::any_of(found, is_cause)) {
     std::erase_if(found, [&](const findings::Finding& finding) {

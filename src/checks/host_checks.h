@@ -41,6 +41,9 @@ findings::Findings check_quorum_without_host(const plan::Plan& plan,
                                              const plan::Node& node,
                                              const cluster::Snapshot& now);
 
+// Refuses to change servers whose containers belong to an orchestrator such as Docker Swarm.
+findings::Findings check_orchestrators(const Input& input);
+
 // Runs the platform-specific checks on how each server is deployed (Executor::audit()).
 findings::Findings check_platforms(const Input& input);
 

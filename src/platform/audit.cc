@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/audit.h"
 
+#include "platform/platform_table.h"
+
 #include <utility>
 
 namespace platform {
@@ -74,6 +76,19 @@ const findings::Kind kKubernetesPermissions(
                     "rbac-temp-node.yml. Missing permissions can cause other errors, so those are "
                     "hidden until this one is resolved."});
 
+const findings::Kind kManagedContainer(
+    {.id = "managed-container",
+     .severity = findings::Severity::error,
+     .why = "The orchestrator would undo the change, or start a second server on the same store.",
+     .explanation =
+         "Docker Swarm, Nomad, Amazon ECS and the kubelet create containers and their files from "
+         "their own specification, and replace any container that stops. natsctl recognizes these "
+         "containers by their labels, and neither restarts nor reconfigures them.\n\nOn "
+         "Kubernetes, use --statefulset. Otherwise, repeat these steps for each server: move its "
+         "clients with `natsctl drain NODE`, update its service, job or task in the orchestrator, "
+         "and wait until `natsctl status` succeeds. docs/how-to/upgrade-swarm.md has the commands "
+         "for Swarm."});
+
 const findings::Kind kUnstableAddress(
     {.id = "unstable-address",
      .severity = findings::Severity::error,
@@ -93,6 +108,11 @@ const findings::Kind kWrongRelease(
 
 void AuditReport::add(const findings::Kind& kind, std::string what, std::string remedy) {
   found.push_back(kind.at(node, std::move(what), std::move(remedy)));
+}
+
+base::Result<findings::Findings> audit_orchestrator(const plan::Node& node) {
+  const auto audit = platform_of(node.executor).audit_orchestrator;
+  return audit ? audit(node) : findings::Findings();
 }
 
 }  // namespace platform

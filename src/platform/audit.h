@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/result.h"
 #include "findings/finding.h"
+#include "plan/plan.h"
 
 #include <string>
 
@@ -15,6 +17,7 @@ extern const findings::Kind kDirectoryUnusable;
 extern const findings::Kind kPlanMismatch;
 extern const findings::Kind kInterruptedRun;
 extern const findings::Kind kKubernetesPermissions;
+extern const findings::Kind kManagedContainer;
 extern const findings::Kind kTempNodeNotCreated;
 extern const findings::Kind kUnstableAddress;
 extern const findings::Kind kWrongRelease;
@@ -27,5 +30,10 @@ struct AuditReport {
 
   void add(const findings::Kind& kind, std::string what, std::string remedy = {});
 };
+
+// Reports a server that belongs to an orchestrator which natsctl cannot control, such as Docker
+// Swarm. Unlike Deployment::audit(), this applies to every operation that changes a server.
+// Read-only.
+base::Result<findings::Findings> audit_orchestrator(const plan::Node& node);
 
 }  // namespace platform

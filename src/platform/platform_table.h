@@ -40,6 +40,9 @@ struct Platform {
                                     const plan::Node& node,
                                     const RunningServer& server,
                                     const plan::fs::path& to) = nullptr;
+
+  // Implements the function of the same name in audit.h. Unset if there is nothing to check.
+  base::Result<findings::Findings> (*audit_orchestrator)(const plan::Node& node) = nullptr;
 };
 
 Platform host_platform();

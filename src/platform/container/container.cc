@@ -32,6 +32,38 @@ constexpr auto kSignals = std::to_array<SignalName>({{"1", "SIGHUP"},
                                                      {"12", "SIGUSR2"},
                                                      {"15", "SIGTERM"}});
 
+// Each orchestrator sets its label on all of its containers.
+// Source: moby daemon/cluster/executor/container/container.go; nomad drivers/docker/driver.go;
+// amazon-ecs-agent agent/engine/docker_task_engine.go; kubernetes kubelet/pkg/types/labels.go.
+struct OrchestratorLabel {
+  const char* label;
+  const char* task_label;  // empty for Nomad, which names its containers TASK-ALLOCATION
+  const char* name;
+  const char* remedy;
+};
+
+constexpr auto kOrchestrators = std::to_array<OrchestratorLabel>(
+    {{"com.docker.swarm.service.id",
+      "com.docker.swarm.service.name",
+      "Docker Swarm",
+      "For one server at a time, run `natsctl drain NODE`, then `docker service update`; see "
+      "docs/how-to/upgrade-swarm.md."},
+     {"com.hashicorp.nomad.alloc_id",
+      "",
+      "Nomad",
+      "Change the job, and let `nomad job run` update one server at a time. `natsctl drain NODE` "
+      "moves a server's clients first."},
+     {"com.amazonaws.ecs.task-arn",
+      "com.amazonaws.ecs.container-name",
+      "Amazon ECS",
+      "Change the task definition, and let `aws ecs update-service` replace one server at a time. "
+      "`natsctl drain NODE` moves a server's clients first."},
+     {"io.kubernetes.pod.uid",
+      "io.kubernetes.container.name",
+      "Kubernetes",
+      "Use --statefulset NAME instead of --container. For any other workload, run `natsctl drain "
+      "NODE`, then replace the Pod with kubectl."}});
+
 std::string normalize_image_name(std::string image) {
   for (const std::string_view prefix : {"docker.io/", "localhost/", "library/"}) {
     if (image.starts_with(prefix)) image.erase(0, prefix.size());
@@ -115,6 +147,11 @@ Container without_image_labels(Container container, const Json& image) {
 
 base::ProcessId process_of(const Container& container) {
   return {container.pid, container.started};
+}
+
+// Docker reports an empty directory if neither the image nor the container sets one.
+plan::fs::path working_directory_of(const Container& container) {
+  return plan::fs::path("/") / container.response["Config"]["WorkingDir"].text();
 }
 
 std::vector<PublishedPort> published_ports(const Container& container) {
@@ -202,6 +239,17 @@ std::vector<std::string> persistent_directories(const Container& container) {
 
 std::string unit_of(const Container& container) {
   return label_of(container, "PODMAN_SYSTEMD_UNIT");
+}
+
+std::optional<Orchestrator> orchestrator_of(const Container& container) {
+  for (const auto& [label, task_label, name, remedy] : kOrchestrators) {
+    if (!container.labels.contains(label)) continue;
+    auto task = label_of(container, task_label);
+    if (task.empty())
+      task = container.name.substr(0, container.name.rfind("-" + label_of(container, label)));
+    return Orchestrator{name, remedy, task};
+  }
+  return std::nullopt;
 }
 
 std::optional<ComposeService> compose_of(const Container& container) {

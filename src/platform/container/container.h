@@ -52,6 +52,9 @@ std::string label_of(const Container& container, const std::string& name);
 // reused.
 base::ProcessId process_of(const Container& container);
 
+// Returns the directory in which the container's command starts.
+plan::fs::path working_directory_of(const Container& container);
+
 // A container port and the host address that it is published on.
 struct PublishedPort {
   int container_port = 0;
@@ -95,6 +98,18 @@ std::vector<std::string> persistent_directories(const Container& container);
 // string if there is none.
 // Source: podman-generate-systemd(1), podman-systemd.unit(5).
 std::string unit_of(const Container& container);
+
+// A system that creates a container from its own specification, and replaces it when it stops.
+struct Orchestrator {
+  std::string name;    // "Docker Swarm"
+  std::string remedy;  // how to change the server instead, as a sentence
+  // The name that the container has in the specification, such as its Swarm service. Unlike the
+  // container's own name, it stays the same when the container is replaced.
+  std::string task;
+};
+
+// Returns the orchestrator that manages the container, according to its labels.
+std::optional<Orchestrator> orchestrator_of(const Container& container);
 
 // The Compose service that a container belongs to, according to its labels.
 // Source: compose-spec labels, pkg/api/labels.go.

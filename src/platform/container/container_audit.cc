@@ -175,7 +175,9 @@ void check_command(AuditReport& report, const Container& container, const plan::
   const auto require = [&](const std::string& word) {
     const bool is_present =
         std::any_of(words.begin(), words.end(), [&](const std::string& argument) {
-          return argument == word || argument.ends_with("=" + word);
+          const auto value = argument.substr(argument.find('=') + 1);
+          return argument == word || value == word ||
+                 (working_directory_of(container) / value).lexically_normal() == word;
         });
     if (!is_present) missing.push_back(word);
   };
@@ -196,6 +198,8 @@ void check_command(AuditReport& report, const Container& container, const plan::
 findings::Findings audit_container(const Container& container,
                                    const plan::Node& node,
                                    const AuditContext& context) {
+  // audit_orchestrator() refuses this container, and none of the remedies below apply to it.
+  if (orchestrator_of(container)) return {};
   AuditReport report{node.name};
   check_lifecycle(report, container, node.executor);
   if (!context.has_cli) {

@@ -3,13 +3,16 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "net/dialer.h"
 #include "net/listeners.h"
+#include "net/reachability.h"
 #include "platform/container/container_executor.h"
 #include "platform/container/container_files.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/engine.h"
 #include "platform/host/host_discovery.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <regex>
@@ -49,67 +52,86 @@ Result<void> choose_engine(plan::ExecutorSpec& spec) {
 }
 
 // Returns the TCP ports that a container declares, with or without a listener.
-std::vector<int> exposed_ports(const Container& container) {
-  std::set<int> ports;
+ContainerPorts exposed_ports(const Container& container) {
+  ContainerPorts ports;
   for (const auto* section : {"Config", "NetworkSettings"}) {
     const auto* key = std::string_view(section) == "Config" ? "ExposedPorts" : "Ports";
     for (const auto& [port, unused] : container.response[section][key].fields()) {
-      if (port.ends_with("/tcp")) ports.insert(std::atoi(port.c_str()));
+      if (port.ends_with("/tcp")) ports.listeners.push_back({"0.0.0.0", std::atoi(port.c_str())});
     }
   }
-  return {ports.begin(), ports.end()};
-}
-
-// Filters `ports` to those that appear in the container's arguments, environment or config file.
-std::vector<int> mentioned_ports(std::vector<int> ports,
-                                 const Container& container,
-                                 const plan::ExecutorSpec& spec) {
-  const auto engine = make_engine(spec);
-  const auto host = engine_host_executor({.executor = spec});
-  const auto& config = container.response["Config"];
-  auto text = base::join(container.command, " ") + " " + base::join(config["Env"].texts(), " ");
-  static const std::regex option(R"((?:^| )--?c(?:onfig)?[= ](\S+))");
-  if (std::smatch match; std::regex_search(text, match, option)) {
-    const auto file = plan::fs::path(config["WorkingDir"].text("/")) / match.str(1);
-    if (const auto content = ContainerFiles(*engine, *host, container).read(file))
-      text += " " + *content;
-  }
-  std::erase_if(ports, [&](int port) {
-    return !std::regex_search(text, std::regex(fmt::format(R"(\b{}\b)", port)));
-  });
   return ports;
 }
 
-std::vector<int> read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
-  const auto ports = spec.is_remote() ? container_listening_ports(container, spec)
-                                      : container_listening_ports(container);
+// Returns the container's arguments, environment and config file as one text.
+std::string read_settings(const Container& container, const plan::ExecutorSpec& spec) {
+  const auto engine = make_engine(spec);
+  const auto host = engine_host_executor({.executor = spec});
+  auto text = base::join(container.command, " ") + " " +
+              base::join(container.response["Config"]["Env"].texts(), " ");
+  static const std::regex option(R"((?:^| )--?c(?:onfig)?[= ](\S+))");
+  if (std::smatch match; std::regex_search(text, match, option)) {
+    const auto file = working_directory_of(container) / match.str(1);
+    if (const auto content = ContainerFiles(*engine, *host, container).read(file))
+      text += " " + *content;
+  }
+  return text;
+}
+
+ContainerPorts read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
+  auto ports = spec.is_remote() ? container_listening_ports(container, spec)
+                                : container_listening_ports(container);
   if (!ports) return exposed_ports(container);
   // With host networking, the list may include another server's monitoring port. Filter it so that
   // this container is not mistaken for that server.
-  return ports->include_others ? mentioned_ports(ports->numbers, container, spec) : ports->numbers;
+  if (ports->include_others)
+    ports->listeners = mentioned_listeners(ports->listeners, read_settings(container, spec));
+  return *std::move(ports);
 }
 
 std::vector<plan::Address> reachable_addresses(const Container& container,
                                                const std::string& host,
                                                const plan::ExecutorSpec& spec) {
   const auto ports = read_listening_ports(container, spec);
-  const auto container_addresses = addresses_of(container);
   std::vector<plan::Address> result;
+  const auto add = [&](const plan::Address& bound, const std::string& wildcard_host) {
+    const bool is_wildcard = bound.host == "0.0.0.0" || bound.host == "::";
+    const plan::Address address{is_wildcard ? wildcard_host : bound.host, bound.port};
+    if (!base::contains(result, address)) result.push_back(address);
+  };
   for (const auto& item : published_ports(container)) {
-    const bool is_wildcard = item.host_address.host == "0.0.0.0" || item.host_address.host == "::";
-    if (base::contains(ports, item.container_port))
-      result.push_back({is_wildcard ? host : item.host_address.host, item.host_address.port});
+    if (base::contains(ports.numbers(), item.container_port)) add(item.host_address, host);
   }
+  if (!addresses_of(container).empty()) {
+    for (const auto port : ports.numbers())
+      result.push_back({container.name, port});
+  }
+  if (!has_host_network(container)) return result;
 
-  for (const auto port : ports) {
-    if (has_host_network(container)) result.push_back({host, port});
-    if (!container_addresses.empty()) result.push_back({container.name, port});
-  }
-  // Ports that are only reachable from the container's host.
-  for (const auto port : ports) {
-    if (has_host_network(container) && spec.is_remote()) result.push_back({"127.0.0.1", port});
+  // Loopback comes last, because it is only reachable from the container's host.
+  for (const auto& wildcard_host : {host, std::string("127.0.0.1")}) {
+    for (const auto& listener : ports.listeners)
+      add({listener.host, listener.port}, wildcard_host);
   }
   return result;
+}
+
+// Orchestrators often put a container into an overlay network or into the network of a sandbox
+// container. The preflight checks are then never reached, so this has to name the orchestrator.
+std::string find_orchestrator_problem(const Container& container,
+                                      const std::vector<plan::Address>& listens,
+                                      const plan::ExecutorSpec& spec) {
+  const auto orchestrator = orchestrator_of(container);
+  const auto is_reachable = [&](const plan::Address& address) {
+    add_routes({.client = address, .executor = spec});
+    return net::is_reachable(net::with_host_zone(address, spec));
+  };
+  if (!orchestrator || !container.running || std::ranges::any_of(listens, is_reachable)) return {};
+  return fmt::format(
+      "managed by {}. {} For `natsctl drain` and `natsctl status`, publish the client and "
+      "monitoring ports",
+      orchestrator->name,
+      orchestrator->remedy);
 }
 
 bool runs_nats_server(const Container& container) {
@@ -135,10 +157,9 @@ Candidate candidate_of(const Container& container,
   spec.user_unit =
       !spec.service.empty() && engine_socket(spec).string().find("/run/user/") != std::string::npos;
 
-  const auto& config = container.response["Config"];
   Installation installation{.executor = spec,
                             .command = container.command,
-                            .working_directory = config["WorkingDir"].text("/"),
+                            .working_directory = working_directory_of(container),
                             .host = host,
                             .address = has_address ? container.name : "",
                             .image = container.image_name,
@@ -151,10 +172,12 @@ Candidate candidate_of(const Container& container,
   for (const auto& port : published_ports(container))
     installation.published.emplace(port.container_port, port.host_address);
 
+  auto problem = find_orchestrator_problem(container, listens, spec);
   return {.name = "container " + container.name,
           .installation = std::move(installation),
           .listens = std::move(listens),
-          .is_server = runs_nats_server(container)};
+          .is_server = runs_nats_server(container),
+          .problem = std::move(problem)};
 }
 
 // Returns the container under its permanent name, even if it is stopped or being replaced.
@@ -172,6 +195,57 @@ Result<Container> find_container(Engine& engine, plan::ExecutorSpec spec, const 
   }
   found->name = member_name(found->name);
   return *std::move(found);
+}
+
+// Returns the running containers of an orchestrator's task, or else the one that ran last.
+Result<std::vector<Container>> find_task_containers(Engine& engine, const std::string& task) {
+  const auto is_of_task = [&](const Container& container) {
+    const auto orchestrator = orchestrator_of(container);
+    return orchestrator && orchestrator->task == task;
+  };
+  std::vector<Container> found;
+  const auto all = TRY(engine.get("/containers/json?all=1"));
+  for (const auto& listed : all.items()) {  // newest first
+    Container summary{.id = listed["Id"].text()};
+    for (const auto& name : listed["Names"].texts())
+      summary.name = member_name(name);
+    for (const auto& [name, value] : listed["Labels"].fields())
+      summary.labels[name] = value.text();
+    if (!is_of_task(summary)) continue;
+    // The list also has the labels of the image.
+    auto container = TRY(inspect_container(engine, summary.id));
+    if (container && is_of_task(*container)) found.push_back(*std::move(container));
+  }
+  if (std::ranges::any_of(found, &Container::running)) {
+    std::erase_if(found, [](const Container& container) { return !container.running; });
+  } else if (!found.empty()) {
+    found.resize(1);
+  }
+  return found;
+}
+
+// A name is that of a container, or else of an orchestrator's task. An orchestrator spreads its
+// tasks over the hosts, so a remote host needs to have only one of them.
+Result<std::vector<Container>> find_named_containers(Engine& engine,
+                                                     const plan::ExecutorSpec& spec,
+                                                     const std::vector<std::string>& names) {
+  std::vector<Container> found;
+  std::optional<Error> missing;
+  bool has_task = false;
+  for (const auto& name : names) {
+    auto container = find_container(engine, spec, name);
+    if (container) {
+      found.push_back(*std::move(container));
+      continue;
+    }
+    if (container.error().code != ErrorCode::not_found) return container.error();
+    const auto of_task = TRY(find_task_containers(engine, name));
+    found.insert(found.end(), of_task.begin(), of_task.end());
+    has_task = has_task || !of_task.empty();
+    if (of_task.empty() && !missing) missing = container.error();
+  }
+  if (missing && !(has_task && spec.is_remote())) return *missing;
+  return found;
 }
 
 Result<std::vector<Container>> find_compose_containers(Engine& engine,
@@ -218,8 +292,8 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
   std::vector<Container> containers;
   if (!search.project.empty())
     containers = TRY(find_compose_containers(*engine, spec, search.project));
-  for (const auto& name : search.containers)
-    containers.push_back(TRY(find_container(*engine, spec, name)));
+  const auto named = TRY(find_named_containers(*engine, spec, search.containers));
+  containers.insert(containers.end(), named.begin(), named.end());
 
   for (const auto& container : containers)
     candidates.push_back(candidate_of(container, spec, host));

@@ -131,7 +131,7 @@ std::vector<int> ContainerExecutor::listening_ports(const Container& container,
   const auto ports = node_.executor.is_remote()
                          ? container_listening_ports(container, node_.executor)
                          : container_listening_ports(container);
-  if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
+  if (ports) return to_plan_ports(container, ports->numbers(), node_.client.host);
   // The container cannot be inspected from here, so assume the ports of the plan.
   std::vector assumed = {node_.route.port, node_.monitor.port};
   if (!state.is_in_progress) assumed.push_back(node_.client.port);
@@ -490,7 +490,7 @@ Result<ServerContext> ContainerExecutor::context() {
     if (equals != entry.npos)
       context.environment[entry.substr(0, equals)] = entry.substr(equals + 1);
   }
-  context.directory = config["WorkingDir"].text("/");
+  context.directory = working_directory_of(current);
   return context;
 }
 

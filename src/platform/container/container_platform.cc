@@ -71,6 +71,15 @@ Result<void> copy_container_binary(Executor& executor,
   return ContainerImages(*engine, node).with_trial(spec, copy);
 }
 
+Result<findings::Findings> audit_container_orchestrator(const plan::Node& node) {
+  const auto engine = make_engine(node.executor);
+  const auto container = TRY(inspect_member(*engine, node.executor.container));
+  const auto orchestrator = container ? orchestrator_of(*container) : std::nullopt;
+  if (!orchestrator) return findings::Findings();
+  return findings::Findings{kManagedContainer.at(
+      node.name, "The container is managed by " + orchestrator->name + ".", orchestrator->remedy)};
+}
+
 bool names_containers(const Search& search) {
   return !search.containers.empty() || !search.project.empty();
 }
@@ -86,7 +95,8 @@ Platform container_platform() {
           .is_searched = names_containers,
           .find_candidates = find_containers,
           .server_not_found = container_not_running,
-          .copy_binary = copy_container_binary};
+          .copy_binary = copy_container_binary,
+          .audit_orchestrator = audit_container_orchestrator};
 }
 
 }  // namespace platform

@@ -5,10 +5,12 @@
 #include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
-#include "net/listeners.h"
 #include "plan/temp_node.h"
 #include "platform/host/script_call.h"
 
+#include <algorithm>
+#include <map>
+#include <regex>
 #include <set>
 
 #include <fmt/core.h>
@@ -36,16 +38,42 @@ std::vector<int> processes_of(const Container& container) {
 
 }  // namespace
 
+std::vector<int> ContainerPorts::numbers() const {
+  std::set<int> ports;
+  for (const auto& listener : listeners)
+    ports.insert(listener.port);
+  return {ports.begin(), ports.end()};
+}
+
 ContainerPorts select_ports(const Container& container,
                             const std::string& tables,
                             const std::set<std::uint64_t>& sockets) {
   constexpr std::string_view kDockerNameServer = "127.0.0.11";  // in every user-defined network
-  std::set<int> ports;
-  for (const auto& listener : net::parse_listeners(tables)) {
-    if (sockets.empty() ? listener.host != kDockerNameServer : sockets.contains(listener.inode))
-      ports.insert(listener.port);
-  }
-  return {{ports.begin(), ports.end()}, sockets.empty() && has_host_network(container)};
+  auto listeners = net::parse_listeners(tables);
+  std::erase_if(listeners, [&](const net::Listener& listener) {
+    return sockets.empty() ? listener.host == kDockerNameServer : !sockets.contains(listener.inode);
+  });
+  std::ranges::stable_sort(listeners, {}, &net::Listener::port);
+  return {listeners, sockets.empty() && has_host_network(container)};
+}
+
+std::vector<net::Listener> mentioned_listeners(std::vector<net::Listener> listeners,
+                                               const std::string& settings) {
+  // The host of a URL does not count, because the routes name the addresses of all servers.
+  const auto mentions = [&](const std::string& word) {
+    const std::regex pattern(R"((^|[^\w/@]))" + base::replace_all(word, ".", "[.]") + R"(\b)");
+    return std::regex_search(settings, pattern);
+  };
+  const auto rank = [&](const net::Listener& listener) {
+    if (!mentions(std::to_string(listener.port))) return 0;
+    if (mentions(fmt::format(R"({}\]?:{})", listener.host, listener.port))) return 3;
+    return mentions(listener.host) ? 2 : 1;
+  };
+  std::map<int, int> best;
+  for (const auto& listener : listeners)
+    best[listener.port] = std::max({best[listener.port], rank(listener), 1});
+  std::erase_if(listeners, [&](const auto& one) { return rank(one) < best.at(one.port); });
+  return listeners;
 }
 
 std::optional<ContainerPorts> container_listening_ports(const Container& container) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "net/listeners.h"
 #include "platform/container/container.h"
 
 #include <cstdint>
@@ -13,10 +14,12 @@
 namespace platform {
 
 struct ContainerPorts {
-  std::vector<int> numbers;
-  // True if the container uses host networking and `numbers` includes the ports of other processes
-  // on the host.
+  std::vector<net::Listener> listeners;
+  // True if the container uses host networking and `listeners` includes those of other processes on
+  // the host.
   bool include_others = false;
+
+  std::vector<int> numbers() const;  // sorted, without duplicates
 };
 
 // Returns the ports that a local container listens on, read from /proc. Unless natsctl runs as
@@ -34,6 +37,11 @@ std::optional<ContainerPorts> container_listening_ports(const Container& contain
 ContainerPorts select_ports(const Container& container,
                             const std::string& tables,
                             const std::set<std::uint64_t>& sockets);
+
+// Returns the listeners whose port appears in `settings`, which is the text of a container's
+// arguments and config. Of several listeners on one port, prefers those whose address appears too.
+std::vector<net::Listener> mentioned_listeners(std::vector<net::Listener> listeners,
+                                               const std::string& settings);
 
 // Translates container ports to the port numbers to use when connecting to `host`. Each port is
 // replaced by its published port. It stays unchanged if it is not published, or if `host` is one of

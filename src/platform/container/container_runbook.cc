@@ -57,6 +57,12 @@ class ContainerRunbook final : public Runbook {
     if (!found && has_unit()) return {};
     if (!found)
       return base::Error(base::ErrorCode::not_found, "no container named " + spec().container);
+    if (const auto orchestrator = orchestrator_of(*found)) {
+      return base::Error(
+          base::ErrorCode::refused,
+          fmt::format(
+              "the container is managed by {}. {}", orchestrator->name, orchestrator->remedy));
+    }
     model_ = *found;
     model_image_ = TRY(client->image(model_.image));
     if (const auto next = client->image(release().image)) next_image_ = *next;

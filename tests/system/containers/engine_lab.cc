@@ -73,6 +73,10 @@ std::string EngineLab::script(const std::vector<std::string>& words) const {
   return outcome->output;
 }
 
+void EngineLab::init_swarm() const {
+  script({"swarm"});
+}
+
 std::filesystem::path EngineLab::socket() const {
   return "/tmp/" + id_ + "/socket";
 }

@@ -50,6 +50,7 @@ class EngineLab {
   std::vector<std::string> notes();  // the names of natsctl's volumes
 
   void restart() const;  // of the engine, not of its containers
+  void init_swarm() const;
 
  private:
   std::string script(const std::vector<std::string>& words) const;

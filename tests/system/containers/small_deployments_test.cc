@@ -156,6 +156,37 @@ TEST_SUITE("rehearsal: small deployments in containers") {
     CHECK(project.address_of("a") != before);  // precondition of the test
   }
 
+  TEST_CASE(
+      "containers on the host's network with one address and a relative config are upgraded") {
+    containers::EngineLab engine("docker");
+    Natsctl natsctl;
+    natsctl.become_ordinary_user(engine.socket());
+    // Unlike the lab's images, an imported one has no working directory.
+    for (const auto* release : {&old_server(), &new_server()})
+      engine.load(engine.archive_of(*release, "base:" + release->version));
+    natsctl.run_script(fmt::format(R"(
+for version in {0} {1}; do
+  docker export $(docker create base:$version) | docker import -c 'ENTRYPOINT ["/bin/nats-server"]' - natsctl-lab:$version
+done
+for i in 2 3; do
+  echo "server_name: n$i, host: 127.0.0.$i, port: 4222, http_port: 8222
+    cluster {{ name: shop, listen: 127.0.0.$i:6222, routes: [ nats://127.0.0.2:6222, nats://127.0.0.3:6222 ] }}" >n$i.conf
+  docker run -d --name n$i --network host -v $PWD/n$i.conf:/nats.conf:ro natsctl-lab:{0} -c nats.conf
+done)",
+                                   old_server().version,
+                                   new_server().version));
+    REQUIRE(engine.inspect("n2")["Config"]["WorkingDir"].text().empty());
+    support::eventually("the cluster is healthy", [&] {
+      return natsctl.run({"status", "--container", "n2,n3"}).exit_code == 0;
+    });
+    const auto done =
+        natsctl.run({"upgrade", "--to", new_server().version, "--container", "n2,n3", "--yes"});
+    REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+    CHECK_MESSAGE(!(done.has("config-unreadable") || done.has("container-arguments")), done.text);
+    for (const auto* name : {"n2", "n3"})
+      CHECK(engine.inspect(name)["Config"]["Image"].text() == image_of(new_server()));
+  }
+
   TEST_CASE("containers created by systemd units are upgraded through their units") {
     PodmanUnits cluster;
     discover_and_check(cluster.natsctl,

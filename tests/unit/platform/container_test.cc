@@ -147,12 +147,65 @@ TEST_SUITE("platform: container inspection") {
         "1: 00000000:1E61 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 12 1\n"
         "2: 0B00007F:A001 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 13 1\n";
     const auto own_network = container("docker");
-    CHECK(platform::select_ports(own_network, tables, {11}).numbers == std::vector{4222});
-    CHECK(platform::select_ports(own_network, tables, {}).numbers == std::vector{4222, 7777});
+    CHECK(platform::select_ports(own_network, tables, {11}).numbers() == std::vector{4222});
+    CHECK(platform::select_ports(own_network, tables, {}).numbers() == std::vector{4222, 7777});
     CHECK_FALSE(platform::select_ports(own_network, tables, {}).include_others);
     const auto on_host = changed("docker", {"HostConfig", "NetworkMode"}, "host");
     CHECK(platform::select_ports(on_host, tables, {}).include_others);
     CHECK_FALSE(platform::select_ports(on_host, tables, {11}).include_others);
+  }
+
+  TEST_CASE("of several servers on the host's network, a container gets the listeners it names") {
+    const auto listeners_for = [](const std::string& settings) {
+      std::vector<std::string> found;
+      for (const auto& listener : platform::mentioned_listeners(
+               {{"10.0.0.1", 8222}, {"10.0.0.11", 8222}, {"0.0.0.0", 8223}, {"::1", 8222}},
+               settings))
+        found.push_back(plan::Address{listener.host, listener.port}.text());
+      return found;
+    };
+    using Addresses = std::vector<std::string>;
+    CHECK(listeners_for("-m 8223") == Addresses{"0.0.0.0:8223"});
+    CHECK(listeners_for("-a 10.0.0.1 -m 8222") == Addresses{"10.0.0.1:8222"});
+    CHECK(
+        listeners_for("listen: 10.0.0.11:4222, http_port: 8222, routes: [nats://10.0.0.1:6222]") ==
+        Addresses{"10.0.0.11:8222"});
+    CHECK(listeners_for("host: 10.0.0.1, http: \"[::1]:8222\"") == Addresses{"[::1]:8222"});
+    CHECK(listeners_for("-a h1 -m 8222").size() == 3);
+  }
+
+  TEST_CASE("a container without a working directory starts in the root directory") {
+    CHECK(platform::working_directory_of(changed("docker", {"Config", "WorkingDir"}, "")) == "/");
+    CHECK(platform::working_directory_of(changed("docker", {"Config", "WorkingDir"}, "/srv")) ==
+          "/srv");
+  }
+
+  TEST_CASE("an orchestrator is recognized by its label, unless the image has that label") {
+    for (const auto& engine : kEngines)
+      CHECK_FALSE(platform::orchestrator_of(container(engine)));
+    for (const auto& [label, name] : {std::pair("com.docker.swarm.service.id", "Docker Swarm"),
+                                      {"com.hashicorp.nomad.alloc_id", "Nomad"},
+                                      {"com.amazonaws.ecs.task-arn", "Amazon ECS"},
+                                      {"io.kubernetes.pod.uid", "Kubernetes"}}) {
+      const auto labels = Json::object({{label, "5f0c"}});
+      const auto managed = changed("docker", {"Config", "Labels"}, labels);
+      CHECK(platform::orchestrator_of(managed).value().name == name);
+      const auto image = Json::object({{"Config", Json::object({{"Labels", labels}})}});
+      CHECK_FALSE(platform::orchestrator_of(platform::without_image_labels(managed, image)));
+    }
+  }
+
+  TEST_CASE("an orchestrated container has the name of its task") {
+    const auto task_of = [](const std::map<std::string, std::string>& labels) {
+      return platform::orchestrator_of({.id = "1", .name = "nats-a-5f0c", .labels = labels})
+          .value()
+          .task;
+    };
+    CHECK(task_of({{"com.docker.swarm.service.id", "7"},
+                   {"com.docker.swarm.service.name", "n1"}}) == "n1");
+    CHECK(task_of({{"com.hashicorp.nomad.alloc_id", "5f0c"}}) == "nats-a");
+    CHECK(task_of({{"com.amazonaws.ecs.task-arn", "7"},
+                   {"com.amazonaws.ecs.container-name", "n1"}}) == "n1");
   }
 
   TEST_CASE("logs are read whole, with the engine's frames or without") {
@@ -367,6 +420,12 @@ TEST_SUITE("platform: container audit") {
     }
     const auto hurried = changed("docker", {"Config", "StopTimeout"}, 10);
     CHECK(reports(platform::audit_container(hurried, node("docker"), {}), "abrupt-stop", "10s"));
+  }
+
+  TEST_CASE("a relative config path matches the absolute path in the plan") {
+    auto relative = changed("docker", {"Config", "WorkingDir"}, "");
+    relative.command = {"nats-server", "--config=etc/nats.conf"};
+    CHECK(platform::audit_container(relative, node("docker"), {}).empty());
   }
 
   TEST_CASE("a custom command and a shared network are reported") {
