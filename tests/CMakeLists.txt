@@ -67,7 +67,7 @@ function(group DEFAULT_LABEL)
 endfunction()
 
 file(GLOB unit_directories CONFIGURE_DEPENDS unit/*)
-group(smoke system/smoke)  # first, since they take longest
+group(smoke system/smoke system/setups)  # first, since they take longest
 group(unit ${unit_directories})
 group(scenario scenario)
 group(broker broker broker/protocol broker/fuzz)
