@@ -12,10 +12,14 @@ jobs:
       fail-fast: false
       matrix:
         suite: [faults, seeds, streams, matrix, scale, sweep]
+        include:
+          - suite: setups
+            variables: PLATFORM=processes SEED=${{ github.run_number }}
+            options: --privileged  # each setup has its own namespaces
     runs-on: ubuntu-24.04
     container:
       image: debian:12
-      options: --init
+      options: --init ${{ matrix.options }}
     timeout-minutes: 180
     steps:
       - name: Install Git and make
@@ -24,4 +28,4 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git make
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
-      - run: make test-long SUITE=${{ matrix.suite }}
+      - run: make test-long SUITE=${{ matrix.suite }} ${{ matrix.variables }}

@@ -13,8 +13,9 @@ namespace setups {
 const std::vector<Choice>& choices() {
   static const std::vector<Choice> all = {
       {"platform",
-       {"processes", "systemd", "compose"},
-       "Local processes, systemd hosts over ssh, or Docker Compose"},
+       {"processes", "systemd", "compose", "compose-host"},
+       "Local processes, systemd hosts over ssh, or Docker Compose on its own network or the "
+       "host's"},
       {"servers", {"3", "2", "1"}, "The number of servers"},
       {"versions",
        {"2.12.15-2.14.5", "2.9.10-2.10.27", "2.10.27-2.11.17", "2.11.17-2.12.15", "2.14.5-2.15.1"},
@@ -23,8 +24,7 @@ const std::vector<Choice>& choices() {
       {"names", {"unset", "set"}, "Whether the servers and the cluster have names"},
       {"listen",
        {"default", "loopback", "address", "name"},
-       "All interfaces, or one given as an address or a host name. Containers that bind one use "
-       "the host's network."},
+       "All interfaces, or one given as an address or a host name"},
       {"ip", {"4", "6"}, "IPv4 or IPv6 addresses"},
       {"advertise",
        {"off", "on"},
@@ -72,13 +72,21 @@ const std::vector<Words> kConflicts = {
     {"settings=flags", "auth=operator"},
     {"settings=flags", "monitoring=loopback"},
     // Nothing could connect to these ports.
-    {"platform=systemd", "listen=loopback"},
-    {"platform=compose", "listen=default", "monitoring=loopback"},
     {"cluster=monitoring-url", "monitoring=none"},
+    {"platform=systemd", "listen=loopback"},
+    {"platform=compose", "listen=loopback"},
+    {"platform=compose", "monitoring=loopback"},
+    // A container's address on a Compose network is not known in advance.
+    {"platform=compose", "listen=address"},
+    {"platform=compose", "listen=name"},
+    // Each platform has its own ways to name the cluster and the release.
     {"cluster=monitoring-url", "platform=systemd"},
     {"cluster=monitoring-url", "platform=compose"},
+    {"cluster=monitoring-url", "platform=compose-host"},
     {"platform=compose", "release=file"},
     {"platform=compose", "release=archive"},
+    {"platform=compose-host", "release=file"},
+    {"platform=compose-host", "release=archive"},
     {"platform=processes", "release=image"},
     {"platform=systemd", "release=image"}};
 

@@ -36,8 +36,7 @@ class Setup {
   std::string old_version() const;
   std::string new_version() const;
 
-  // Containers share the host's network only if their servers must bind one of its addresses.
-  bool has_container_network() const { return has("platform=compose") && has("listen=default"); }
+  bool has_containers() const { return has("platform=compose") || has("platform=compose-host"); }
 
  private:
   std::map<std::string, std::string> values_;

@@ -72,7 +72,7 @@ void copy_binaries(const std::vector<Job>& jobs, const fs::path& directory) {
   for (const auto& job : jobs) {
     for (const auto& version : {job.setup.old_version(), job.setup.new_version()})
       install(find_or_download(version), version + "/nats-server");
-    if (!job.setup.has("platform=compose")) continue;
+    if (!job.setup.has_containers()) continue;
     const auto script = support::in_project("tests/system/containers/get-compose");
     install(std::string(base::trim(shell(base::shell_word(script)))), "docker-compose");
   }

@@ -216,7 +216,7 @@ class ComposeProject : public Platform {
                      network_of(servers_[at]));
     }
     if (!volumes.empty()) file += "volumes:\n" + volumes;
-    if (setup_.has_container_network() && setup_.has("ip=6")) {
+    if (setup_.has("platform=compose") && setup_.has("ip=6")) {
       file +=
           "networks:\n"
           "  default: { enable_ipv6: true, ipam: { config: [ subnet: '2001:db8:1::/64' ] } }\n";
@@ -231,7 +231,7 @@ class ComposeProject : public Platform {
 
  private:
   std::string network_of(const Server& server) const {
-    if (!setup_.has_container_network()) return "network_mode: host";
+    if (!setup_.has("platform=compose")) return "network_mode: host";
     Words ports = {format("{}:4222", 4222 + server.offset)};
     if (setup_.has("monitoring=port")) ports.push_back(format("{}:8222", 8222 + server.offset));
     return "ports: " + Json(ports).dump();
@@ -270,7 +270,7 @@ std::string binary_of(const std::string& version) {
 
 std::unique_ptr<Platform> Platform::create(const Setup& setup) {
   if (setup.has("platform=systemd")) return std::make_unique<SystemdHosts>(setup);
-  if (setup.has("platform=compose")) return std::make_unique<ComposeProject>(setup);
+  if (setup.has_containers()) return std::make_unique<ComposeProject>(setup);
   return std::make_unique<Processes>(setup);
 }
 

@@ -36,9 +36,9 @@ bool cannot_observe(const std::string& command, const Setup& setup) {
 // The host name occurs in no URL, context or config, and no tunnel vouches for the server.
 bool lacks_host_name(const Setup& setup) {
   if (setup.has("tls=off") || setup.has("listen=name")) return false;
-  const bool is_in_config = !setup.has_container_network() && setup.has("advertise=on");
+  const bool is_in_config = !setup.has("platform=compose") && setup.has("advertise=on");
   if (is_in_config) return false;
-  return setup.has("platform=compose")
+  return setup.has_containers()
              ? !setup.has("cluster=context")
              : setup.has("cluster=monitoring-url") && setup.has("monitoring=loopback");
 }

@@ -38,7 +38,7 @@ std::string jwt(const std::string& name,
                 const KeyPair& subject,
                 const KeyPair& issuer,
                 const std::string& claims) {
-  const auto text = format(R"({{"name":"{}","sub":"{}","nats":{{"version":2,{}}}}})",
+  const auto text = format(R"({{"name":"{}","iat":1,"sub":"{}","nats":{{"version":2,{}}}}})",
                            name,
                            subject.public_key(),
                            claims);
@@ -87,11 +87,11 @@ struct Settings {
 // A server's ports and name for the other servers, which differ from those for clients only on a
 // container network.
 int own_offset(const Setup& setup, const Server& server) {
-  return setup.has_container_network() ? 0 : server.offset;
+  return setup.has("platform=compose") ? 0 : server.offset;
 }
 
 std::string own_address(const Setup& setup, const Server& server, int default_port) {
-  return host_port(setup.has_container_network() ? server.name : client_address(setup, server).host,
+  return host_port(setup.has("platform=compose") ? server.name : client_address(setup, server).host,
                    default_port + own_offset(setup, server));
 }
 
