@@ -84,7 +84,8 @@ bool run_job(const Job& job, const fs::path& directory) {
   const auto home = directory / job.number;
   const auto log = home.string() + ".log";
   fs::create_directory(home);
-  Words argv = {"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"};
+  auto argv = base::split(
+      "setpriv --pdeathsig KILL unshare --net --mount --pid --fork --kill-child --mount-proc", ' ');
   argv.insert(argv.end(), {"bash", "-c", R"(cd "$0" && "$@" >"$0.log"; exit $?)", home});
   argv.insert(argv.end(), {directory / "setups", job.command});
   std::ranges::copy(job.setup.options(), std::back_inserter(argv));

@@ -257,6 +257,7 @@ class Trial {
       expect(server_ids() == ids_, "it restarted a server before it refused");
       words = words + remedy.options;
       if (!remedy.enables_monitoring) continue;
+      expect(version_ == setup_.old_version(), "it needs a monitoring port, unlike the upgrade");
       setup_.set("monitoring=port");
       start_servers();
     }
