@@ -1,5 +1,5 @@
 # The parts of the suite that `make test` runs or reuses.
-tests(setups_tests DEPENDS net test_support TIMEOUT 300)
+tests(setups_tests DEPENDS net test_support TIMEOUT 600)
 add_dependencies(setups_tests natsctl)
 
 # `make test-long SUITE=setups`

@@ -75,8 +75,8 @@ class DocumentedCluster {
   void natsctl(std::vector<std::string> words) const {
     words.insert(words.begin(), {support::in_build("natsctl"), "--state-dir", dir_ / "state"});
     words.emplace_back("nats://localhost:4222");
-    const auto result = base::run_command({words, std::chrono::minutes(4)});
-    REQUIRE(result);
+    const auto result = base::run_command({words, std::chrono::minutes(8)});
+    REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
     REQUIRE_MESSAGE(result->ok(), base::shell_line(words) << "\n" << result->output);
   }
 

@@ -3,7 +3,6 @@
 
 #include "run/exit_code.h"
 #include "tests/support/findings.h"
-#include "tests/system/setups/suite/platform.h"
 
 #include <regex>
 #include <stdexcept>
@@ -43,6 +42,14 @@ bool lacks_host_name(const Setup& setup) {
              : setup.has("cluster=monitoring-url") && setup.has("monitoring=loopback");
 }
 
+// A client URL does not lead to a port on another host's loopback interface, or to the ports of
+// several containers on one host.
+bool needs_platform(const std::string& command, const Setup& setup) {
+  if (!uses_selected_context(command, setup)) return false;
+  return setup.has("platform=systemd") ? setup.has("monitoring=loopback")
+                                       : setup.has("platform=compose-host") && setup.servers() > 1;
+}
+
 struct Refusal {
   std::string names_remedy;  // a regular expression for natsctl's output
   bool is_needed;
@@ -51,26 +58,32 @@ struct Refusal {
 
 std::vector<Refusal> refusals_of(const std::string& command,
                                  const Setup& setup,
-                                 const Server& first) {
+                                 const Platform& platform) {
   const bool is_blind = cannot_observe(command, setup);
   const bool has_mirror = setup.has("release=download") || setup.has("release=image");
-  return {{"--system-creds",
-           setup.has("auth=operator") && (is_blind || command == "drain"),
-           {{"--system-creds", "sys.creds"}}},
-          {"--system-user",
-           setup.has("auth=accounts") && is_blind,
-           {{"--system-user", "sys", "--system-password-file", "sys.password"}}},
-          {"http_port|-m 8222", is_blind, {.enables_monitoring = true}},
-          {"--tlsname", lacks_host_name(setup), {{"--tlsname", first.host_name}}},
-          {"--from-binary",
-           command == "rehearse" && !has_mirror && !setup.has("platform=processes"),
-           {{"--from-binary", binary_of(setup.old_version())}}}};
+  return {
+      {"--ssh|--compose", needs_platform(command, setup), {platform.options()}},
+      {"--system-creds",
+       setup.has("auth=operator") && (is_blind || command == "drain"),
+       {{"--system-creds", "sys.creds"}}},
+      {"--system-user",
+       setup.has("auth=accounts") && is_blind,
+       {{"--system-user", "sys", "--system-password-file", "sys.password"}}},
+      {"http_port|-m 8222", is_blind, {.enables_monitoring = true}},
+      {"--tlsname", lacks_host_name(setup), {{"--tlsname", platform.servers().front().host_name}}},
+      {"--from-binary",
+       command == "rehearse" && !has_mirror && !setup.has("platform=processes"),
+       {{"--from-binary", binary_of(setup.old_version())}}}};
 }
 
 }  // namespace
 
+bool uses_selected_context(const std::string& command, const Setup& setup) {
+  return setup.has("cluster=context") && (command == "status" || command == "check");
+}
+
 Remedy Refusals::find_remedy(const Setup& setup,
-                             const Server& first,
+                             const Platform& platform,
                              const base::CommandResult& result) {
   const auto found = support::problem_ids(result.output);
   const Words ids(found.begin(), found.end());
@@ -85,7 +98,7 @@ Remedy Refusals::find_remedy(const Setup& setup,
     return {{"--accept", accept[1]}};
 
   bool is_needed = false;
-  for (const auto& refusal : refusals_of(command_, setup, first)) {
+  for (const auto& refusal : refusals_of(command_, setup, platform)) {
     if (!refusal.is_needed || tried_.contains(refusal.names_remedy)) continue;
     is_needed = true;
     if (!std::regex_search(result.output, std::regex(refusal.names_remedy))) continue;

@@ -2,12 +2,15 @@
 #pragma once
 
 #include "base/process.h"
-#include "tests/system/setups/suite/server.h"
+#include "tests/system/setups/suite/platform.h"
 
 #include <set>
 #include <string>
 
 namespace setups {
+
+// Returns whether the command runs without any argument that names the cluster.
+bool uses_selected_context(const std::string& command, const Setup& setup);
 
 struct Remedy {
   Words options = {};               // to add to the command
@@ -22,7 +25,9 @@ class Refusals {
 
   // Returns what natsctl has told the operator to do. Throws std::runtime_error if the command has
   // failed, if the refusal is not needed, or if it names no remedy that has not been tried yet.
-  Remedy find_remedy(const Setup& setup, const Server& first, const base::CommandResult& result);
+  Remedy find_remedy(const Setup& setup,
+                     const Platform& platform,
+                     const base::CommandResult& result);
 
  private:
   const std::string command_;

@@ -238,10 +238,8 @@ class Trial {
   // output once it has succeeded.
   std::string natsctl(const Words& command) {
     const auto& name = command.front();
-    const bool uses_selected_context =
-        setup_.has("cluster=context") && (name == "status" || name == "check");
     auto words = variables_ + Words{"natsctl"} + command;
-    if (!uses_selected_context) words = words + cluster_;
+    if (!uses_selected_context(name, setup_)) words = words + cluster_;
     for (Refusals refusals(name);;) {
       ids_ = server_ids();
       shell("chown -R operator: .");
@@ -253,7 +251,7 @@ class Trial {
       expect(static_cast<bool>(result), "it did not finish");
       if (result->ok()) return output;
 
-      const auto remedy = refusals.find_remedy(setup_, platform_->servers().front(), *result);
+      const auto remedy = refusals.find_remedy(setup_, *platform_, *result);
       expect(server_ids() == ids_, "it restarted a server before it refused");
       words = words + remedy.options;
       if (!remedy.enables_monitoring) continue;
