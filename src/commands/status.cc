@@ -336,7 +336,9 @@ int show_status(const Settings& settings, const StatusOptions& options) {
         settings.output,
         run::Reason::findings,
         name_unmonitored_members(session->plan) +
-            " no monitoring port, so their health is unknown; set `http_port: 8222` in the configs "
+            " no monitoring port that natsctl can find, so the cluster's health is unknown; set "
+            "`http_port: 8222` "
+            "in the configs "
             "(`-m 8222` on the command line), or pass system account credentials with "
             "--system-user or --system-creds. natsctl upgrade needs neither, because it monitors "
             "them through a temporary node");

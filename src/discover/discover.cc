@@ -133,6 +133,7 @@ class Discovery {
       result_.down.push_back(node.name);
     } else if (server.is_reported_only) {
       unmonitored_nodes_.push_back(node.name);
+      may_have_monitoring_ = may_have_monitoring_ || server.installation.command.empty();
       can_watch_all_ = can_watch_all_ && !server.installation.command.empty() && node.route &&
                        !(server.server_config && server.server_config->is_operator_mode());
     } else if (server.installation.command.empty()) {
@@ -337,7 +338,8 @@ class Discovery {
     constexpr std::size_t kMaxNames = 5;
     if (!unmonitored_nodes_.empty() && !(can_watch_all_ && result_.plan.temp_node)) {
       const auto names = base::first_few(unmonitored_nodes_, kMaxNames);
-      result_.gaps.push_back(fmt::format("{}: {}", names, kNoMonitoring));
+      result_.gaps.push_back(fmt::format(
+          "{}: {}{}", names, kNoMonitoring, may_have_monitoring_ ? kMayHaveMonitoring : ""));
       result_.comments["nodes"] =
           fmt::format("natsctl cannot monitor {}. To exclude these servers, add {}",
                       names,
@@ -374,6 +376,7 @@ class Discovery {
   const DiscoveredServer* running_temp_ = nullptr;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
   std::vector<std::string> nodes_without_process_;
+  bool may_have_monitoring_ = false;  // the process of an unmonitored node is unknown
   bool can_watch_all_ = true;   // every unmonitored node has a known process and route address
   bool has_processes_ = false;  // some nodes are neither containers nor Pods
   DiscoveredPlan result_;

@@ -30,6 +30,10 @@ inline constexpr const char* kNoMonitoring =
     "server with `--http_port 8222` (`http: 8222` in the config), or pass system account "
     "credentials with --system-user or --system-creds";
 
+// Follows kNoMonitoring if the server's process was not found, and with it its config.
+inline constexpr const char* kMayHaveMonitoring =
+    "; if it has a monitoring port, say where it runs with --ssh, --container or --compose";
+
 // Everything that discovery learned about one server.
 struct DiscoveredServer {
   // Monitoring address. Empty if the server is queried through the system account, or if

@@ -21,11 +21,13 @@ bool is_free_port(int port) {
   });
 }
 
-// The TLS options are given once and apply to both sets of credentials.
-plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
-  if (auth.ca.empty()) auth.ca = other.ca;
-  if (auth.tls_name.empty()) auth.tls_name = other.tls_name;
-  if (auth.cert.empty()) std::tie(auth.cert, auth.key) = std::tie(other.cert, other.key);
+// The TLS settings are given once, as options or in a context, and apply to both sets of credentials.
+base::Result<plan::Auth> with_tls_from(plan::Auth auth, const plan::Auth& fallback) {
+  const auto own = TRY(plan::with_context(auth));
+  const auto other = TRY(plan::with_context(fallback));
+  if (own.ca.empty()) auth.ca = other.ca;
+  if (own.tls_name.empty()) auth.tls_name = other.tls_name;
+  if (own.cert.empty()) std::tie(auth.cert, auth.key) = std::tie(other.cert, other.key);
   return auth;
 }
 
@@ -72,10 +74,10 @@ base::Result<void> choose_pending_release(DiscoveryOptions& options,
 base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   // If there is only one set of credentials, it is used for everything.
   const bool has_system_credentials = !request.system_auth.empty();
-  const auto system =
-      has_system_credentials ? with_tls_from(request.system_auth, request.auth) : request.auth;
   // A context names the servers, even if the search says where they run.
   const auto in_context = TRY(urls_of_context(request));
+  auto system = request.auth;
+  if (has_system_credentials) system = TRY(with_tls_from(request.system_auth, request.auth));
   auto named = request.urls;
   named.insert(named.end(), in_context.begin(), in_context.end());
   const auto access = make_access(system, named);

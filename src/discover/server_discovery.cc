@@ -362,7 +362,10 @@ class ClusterSearch {
             return is_there(varz) && (!id.empty() || may_be_recovering(varz));
           });
       if (server) return *std::move(server);
-      return Error(ErrorCode::io, kNoMonitoring);
+      const auto local = platform::inspect_local_server(address);
+      const bool has_process = local && !local->command.empty();
+      return Error(ErrorCode::io,
+                   std::string(kNoMonitoring) + (has_process ? "" : kMayHaveMonitoring));
     }
     Errors errors;
     for (const auto& server : search_hosts({ssh_names_.destination(address.host)}, errors)) {
