@@ -4,6 +4,7 @@
 #include "checks/for_each_host.h"
 #include "checks/gate_preview.h"
 #include "checks/stream_plan.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
 #include "cluster/io/inspect_server.h"
 #include "cluster/restart_risks.h"
@@ -189,6 +190,23 @@ void check_duplicates(findings::Findings& found, const Input& input) {
                       "Set `cluster: NAME` for each node in the plan."));
 }
 
+const findings::Kind kClusterDegraded(
+    {.id = "cluster-degraded",
+     .severity = findings::Severity::note,
+     .why = "This affects applications, but does not endanger the run.",
+     .explanation =
+         "A gateway is down, an account has reached its limit, or a consumer is ahead of its "
+         "stream. `natsctl status` shows the same diagnosis. If a Raft group needs the "
+         "gateway for its quorum, other findings stop the run."});
+
+// Missing routes and the meta group have findings of their own.
+void note_degradation(findings::Findings& found, const Input& input) {
+  for (const auto& problem : cluster::diagnose_cluster(input.plan, input.now)) {
+    if (problem.health == cluster::Health::no_gateway || !problem.is_about_links())
+      found.push_back(kClusterDegraded.at(problem.node, problem.cause + ".", problem.remedy));
+  }
+}
+
 void add_health_problem(findings::Findings& found,
                         const gates::ConditionResult& result,
                         const Input& input) {
@@ -355,6 +373,7 @@ findings::Findings check_cluster(const Input& input) {
   check_identity(found, input);
   check_duplicates(found, input);
   if (!has_outage(input)) check_mesh(found, input);
+  note_degradation(found, input);
   if (input.phase == CheckPhase::before_reload) return found;  // no server stops
   check_client_capacity(found, input);
   check_cluster_name(found, input);

@@ -4,6 +4,7 @@
 #include "base/wait.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
+#include "cluster/affected_groups.h"
 #include "cluster/damage.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/io/orphaned_streams.h"
@@ -12,8 +13,10 @@
 #include "cluster/restart_risks.h"
 #include "platform/platform.h"
 #include "playbook/repair.h"
+#include "rules/changes.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/core.h>
 
@@ -67,6 +70,19 @@ const findings::Kind kSourceMaySkip(
                     "messages it has not replicated yet and does not request them from the source "
                     "again. The messages remain in the origin stream.",
      .source = "seen with 2.11.17, 2.12.15 and 2.14.5"});
+
+const findings::Kind kAccountOverLimit(
+    {.id = "account-over-limit",
+     .severity = findings::Severity::risk,
+     .why = "Every stream in the account would reject new messages.",
+     .explanation = "When a peer is removed, its replicas are created again on other servers. "
+                    "Before 2.14.7, the "
+                    "remaining servers also keep counting the removed replicas toward the "
+                    "account's limit, until "
+                    "they restart.\n\nRaise the account's limit first. If you accept the risk "
+                    "instead, restart "
+                    "the servers after the removal.",
+     .source = "nats-server issue 8563"});
 
 std::string describe_orphaned_streams(const cluster::OrphanedStreams& orphaned) {
   constexpr std::size_t kMaxNames = 10;
@@ -288,9 +304,43 @@ findings::Findings check_damage(const Input& input) {
                                            : cluster::compare_streams(input.now, run));
 }
 
+findings::Findings check_account_limits(const Input& input, const std::vector<std::string>& peers) {
+  const auto keeps_usage = [](const auto& node) {
+    return node.second.varz && rules::kForgetsRemovedUsage.is_missing_in(node.second.varz->version);
+  };
+  if (std::ranges::none_of(input.now.nodes, keeps_usage)) return {};
+
+  findings::Findings found;
+  std::map<std::pair<std::string, bool>, std::uint64_t> added;  // by account and storage type
+  for (const auto& [key, stream] : cluster::raft_groups(input.now)) {
+    const auto* leader = stream.consumer.empty() ? stream.leader() : nullptr;
+    if (!leader) continue;
+    const auto lost = std::ranges::count_if(
+        peers, [&, &group = stream](const auto& peer) { return cluster::is_peer_of(group, peer); });
+    const auto& accounts = leader->sample->jsz.account_details;
+    const auto account = std::ranges::find(accounts, stream.account, &nats::AccountDetail::name);
+    const bool in_memory = stream.is_in_memory();
+    const auto limit = in_memory ? account->reserved_memory : account->reserved_storage;
+    auto& bytes = added[{stream.account, in_memory}];
+    bytes += leader->stream->state.bytes * static_cast<std::uint64_t>(lost);
+    const bool is_reported =
+        std::ranges::count(found, stream.account, &findings::Finding::subject) > 0;
+    if (lost == 0 || limit == 0 || is_reported ||
+        cluster::fits_limit((in_memory ? account->memory : account->storage) + bytes, limit))
+      continue;
+    found.push_back(kAccountOverLimit.at(
+        stream.account,
+        fmt::format("With the new replicas, the account would reach its limit of {}.",
+                    base::format_bytes(limit)),
+        "Raise the limit, or restart the other servers after the removal."));
+  }
+  return found;
+}
+
 findings::Findings check_repair(const Input& input) {
   const auto options = playbook::repair_options_of(input.steps);
   auto found = check_peers(input, options);
+  findings::append(found, check_account_limits(input, options.peers));
   findings::append(found, check_named_streams(input, options));
   findings::append(found, check_streams_to_repair(input, options));
   return found;

@@ -46,6 +46,7 @@ const std::vector<Check>& check_table() {
       {check_dead_letters,
        snapshot,
        {before_run, before_node, before_rollback, before_recovery_restart}},
+      {check_consumers_ahead, snapshot, {before_run, before_node, before_recovery_restart}},
       {check_backup, snapshot, {before_run}},
       {check_content_verification, snapshot, {before_run}},
       {check_leaders, servers, {before_run}},

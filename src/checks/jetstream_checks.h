@@ -44,6 +44,12 @@ findings::Findings check_streams(const Input& input);
 // max_deliver limit.
 findings::Findings check_dead_letters(const Input& input);
 
+// Reports the accounts that would exceed a limit if these meta group peers were removed.
+findings::Findings check_account_limits(const Input& input, const std::vector<std::string>& peers);
+
+// Reports consumers that a restart would move past messages that they have not delivered.
+findings::Findings check_consumers_ahead(const Input& input);
+
 // Checks that the JetStream data of each node is stored outside its container or Pod.
 findings::Findings check_store(const Input& input);
 

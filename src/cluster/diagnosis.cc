@@ -185,6 +185,20 @@ std::string name_of(Health health) {
       return "catching up";
     case Health::unhealthy:
       return "unhealthy";
+    case Health::connecting:
+      return "connecting";
+    case Health::no_route:
+      return "no route";
+    case Health::no_gateway:
+      return "no gateway";
+    case Health::electing:
+      return "electing";
+    case Health::no_meta_quorum:
+      return "no meta quorum";
+    case Health::account_full:
+      return "account full";
+    case Health::consumer_ahead:
+      return "consumer ahead";
     case Health::healthy:
       return "healthy";
   }
@@ -200,7 +214,11 @@ std::optional<Health> parse_health(const std::string& name) {
 
 // A replica is also "not current" if its group has no leader, which may be due to a peer.
 bool Diagnosis::is_at_fault() const {
-  return health != Health::healthy && health != Health::unhealthy && health != Health::catching_up;
+  return health < Health::catching_up;
+}
+
+bool Diagnosis::is_about_links() const {
+  return health >= Health::connecting && health <= Health::no_meta_quorum;
 }
 
 bool Diagnosis::is_out_of_service() const {
@@ -214,7 +232,8 @@ bool Diagnosis::is_unavailable() const {
 
 bool Diagnosis::is_transient() const {
   return health == Health::recovering || health == Health::not_ready ||
-         health == Health::catching_up;
+         health == Health::catching_up || health == Health::connecting ||
+         health == Health::electing;
 }
 
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection) {
@@ -245,7 +264,9 @@ bool is_leaderless(const RaftGroupView& group) {
                              [](const auto& replica) { return replica.reported_leader().empty(); });
 }
 
-std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fault) {
+std::vector<std::string> find_symptoms(const Snapshot& now,
+                                       const Diagnosis& fault,
+                                       const Baseline& before) {
   constexpr std::size_t kMaxNames = 2;
   // A server that does not respond to natsctl may still lead its groups.
   if (!fault.is_out_of_service()) return {};
@@ -260,7 +281,21 @@ std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fau
     (is_leaderless(group) ? leaderless : degraded).push_back(group.path());
   }
 
+  // No other server reports a stream whose only replica is on this one.
+  std::set<std::string> offline;
+  for (const auto& [node, baseline] : before) {
+    if (!baseline.jetstream) continue;
+    for (const auto& [key, stream] : baseline.jetstream->streams) {
+      if (stream.leader == fault.node && stream.storage != Storage::replicated &&
+          !groups->contains(key))
+        offline.insert(path_of(key));
+    }
+  }
+
   std::vector<std::string> symptoms;
+  if (!offline.empty())
+    symptoms.push_back("Streams that are offline: " +
+                       base::first_few({offline.begin(), offline.end()}, kMaxNames));
   if (!leaderless.empty())
     symptoms.push_back("Streams without a leader: " + base::first_few(leaderless, kMaxNames));
   if (!degraded.empty())

@@ -32,6 +32,16 @@ enum class Health {
   certificate_expired,  // clients reject the certificate that it serves
   catching_up,          // its replicas are not current yet
   unhealthy,            // /healthz fails for another reason, which may lie with a peer
+
+  // These are not about one server; see cluster_diagnosis.h.
+  connecting,  // a server has just started, and lacks a route or a gateway connection
+  no_route,
+  no_gateway,
+  electing,  // the meta group has no leader, but could elect one
+  no_meta_quorum,
+  account_full,
+  consumer_ahead,
+
   healthy,
 };
 
@@ -50,9 +60,9 @@ struct Inspection {
 using Inspections = std::map<std::string, Inspection>;  // by node
 
 struct Diagnosis {
-  std::string node;
+  std::string node;  // or the cluster, domain, account or consumer that it is about
   Health health = Health::healthy;
-  std::string cause = {};   // starts with `node`: "n3 has disabled JetStream"; empty if healthy
+  std::string cause = {};   // a sentence: "n3 has disabled JetStream"; empty if healthy
   std::string remedy = {};  // complete sentences; never a command that deletes data
 
   bool is_healthy() const { return health == Health::healthy; }
@@ -66,6 +76,9 @@ struct Diagnosis {
 
   // Returns whether its peers cannot count on the server: it is out of service, not ready or silent.
   bool is_unavailable() const;
+
+  // Returns whether the problem lies between the servers, and can make a healthy one fail a gate.
+  bool is_about_links() const;
 
   // Returns whether the problem normally ends without an operator.
   bool is_transient() const;
@@ -85,8 +98,11 @@ std::vector<Diagnosis> find_faults(const Snapshot& now,
 bool is_leaderless(const RaftGroupView& group);
 
 // Returns the effects of a fault that the other servers report, such as "stream APP/ORDERS has no
-// leader". They need no remedy of their own. Lists only the first few.
-std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fault);
+// leader". They need no remedy of their own. Lists only the first few. `before` reveals the R1 streams of
+// the faulty server, which nobody reports now.
+std::vector<std::string> find_symptoms(const Snapshot& now,
+                                       const Diagnosis& fault,
+                                       const Baseline& before = {});
 
 // Formats the cause, the remedy, and below them the symptoms, each on an indented line.
 std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>& symptoms = {});

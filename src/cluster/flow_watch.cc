@@ -2,6 +2,7 @@
 #include "cluster/flow_watch.h"
 
 #include "base/units.h"
+#include "cluster/diagnosis.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
@@ -24,6 +25,7 @@ const findings::Kind kMessagesSkipped(
 namespace {
 
 constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end of a step
+constexpr auto kMaxShortOutage = std::chrono::seconds(5);
 constexpr int kMinAdvances = 4;
 constexpr int kMinMissedAdvances = 10;
 
@@ -142,19 +144,46 @@ ConsumerDelays FlowWatch::consumer_delays() const {
   return delays;
 }
 
-void FlowWatch::update_outages(const Snapshot& now) {
+// A single server is silent while it restarts, which is an outage.
+void FlowWatch::update_unobserved(const Snapshot& now, base::Time time) {
+  auto newest = last_response_;
   for (const auto& [node, sample] : now.nodes) {
-    if (!sample.varz || !sample.healthz || !sample.healthz->ok()) continue;
-    auto& last = last_healthy_[node];
-    if (last.server_id != sample.varz->server_id && last.is_indispensable)
-      longest_outage_ = std::max(longest_outage_, sample.taken - last.taken);
-    last = {sample.varz->server_id, sample.taken, indispensable_.contains(node)};
+    if ((sample.varz || sample.refused) && last_healthy_.contains(node))
+      newest = std::max(newest.value_or(sample.taken), sample.taken);
+  }
+  if (!newest || last_healthy_.size() < 2) return;
+  const auto if_long = [](base::nanoseconds gap) {
+    return gap > kMaxShortOutage ? gap : base::nanoseconds();
+  };
+  outages_.unobserved += if_long(*newest - last_response_.value_or(*newest));
+  silence_ = if_long(time - *newest);
+  last_response_ = newest;
+}
+
+void FlowWatch::update_outages(const Snapshot& now) {
+  outages_.is_ongoing = false;
+  for (const auto& [node, sample] : now.nodes) {
+    const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
+    if (const auto at = last_healthy_.find(node);
+        at != last_healthy_.end() && at->second.is_indispensable) {
+      const auto& last = at->second;
+      const bool is_offline = !is_healthy && diagnose(now, node).is_out_of_service();
+      outages_.is_ongoing |= is_offline;
+      if (is_offline || (is_healthy && last.server_id != sample.varz->server_id))
+        outages_.longest = std::max<base::nanoseconds>(
+            outages_.longest, sample.taken - last.taken - (outages_.unobserved - last.unobserved));
+    }
+    if (is_healthy)
+      last_healthy_[node] = {
+          sample.varz->server_id, sample.taken, indispensable_.contains(node), outages_.unobserved};
   }
 }
 
-base::nanoseconds FlowWatch::longest_outage() const {
+Outages FlowWatch::outages() const {
   const std::lock_guard lock(mutex_);
-  return longest_outage_;
+  auto outages = outages_;
+  outages.unobserved += silence_;
+  return outages;
 }
 
 void FlowWatch::begin_step(const std::string& id) {
@@ -180,6 +209,8 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   if (time <= flow.seen || (!leader && has_unmonitored_leader(group))) return;
   flow.leaderless_since =
       leader ? std::nullopt : std::optional(flow.leaderless_since.value_or(flow.seen));
+  flow.first_leaderless =
+      leader ? std::nullopt : std::optional(flow.first_leaderless.value_or(time));
   if (!leader) return note_silence(flow, time);
 
   const auto counter =
@@ -255,7 +286,14 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       auto at = flows_.find(key);
       if (at == flows_.end()) at = flows_.emplace(key, Flow{.name = group.name()}).first;
       at->second.is_reported = true;
-      update(at->second, group);
+      auto& flow = at->second;
+      update(flow, group);
+      const auto leaderless = flow.seen - flow.first_leaderless.value_or(flow.seen);
+      if (!group.consumer.empty() ||
+          leaderless <= std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_leaderless))
+        continue;
+      outages_.longest_leaderless = leaderless;
+      outages_.leaderless_stream = group.path();
     }
   }
 
@@ -270,6 +308,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     at = is_deleted ? flows_.erase(at) : std::next(at);
   }
   update_delays(now);
+  update_unobserved(now, time);
   update_outages(now);
 
   std::set<std::string> known;

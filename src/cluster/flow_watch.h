@@ -62,6 +62,19 @@ struct ConsumerDelays {
   std::string longest_of = {};
 };
 
+// The times at which streams were unusable, or at which natsctl cannot tell.
+struct Outages {
+  // The longest time for which R1 or R2 streams or consumers were offline with their server, or have
+  // been so far. This is an upper bound: it starts at the server's last passed health check. It
+  // excludes `unobserved`.
+  base::nanoseconds longest{};
+  bool is_ongoing = false;  // such a server is still out of service
+  // The longest time for which a replicated stream had no leader, if that exceeded a normal election.
+  base::nanoseconds longest_leaderless{};
+  std::string leaderless_stream = {};
+  base::nanoseconds unobserved{};  // total time in which no server responded to natsctl
+};
+
 // Tracks the progress of streams and durable consumers across snapshots, and reports those that
 // stall during or shortly after a step. Thread-safe.
 class FlowWatch {
@@ -80,9 +93,7 @@ class FlowWatch {
 
   ConsumerDelays consumer_delays() const;
 
-  // Returns the longest time for which a restart has taken R1 or R2 streams or consumers offline.
-  // This is an upper bound: from the last passed health check of their server to the next one.
-  base::nanoseconds longest_outage() const;
+  Outages outages() const;
 
   // Returns the paths of the consumers that may have skipped messages during a stall, because their
   // server lacked messages that another replica of the interest stream held.
@@ -102,6 +113,7 @@ class FlowWatch {
 
     std::optional<base::Time> backlog_since = {};  // pending messages, but no deliveries
     std::optional<base::Time> leaderless_since = {};
+    std::optional<base::Time> first_leaderless = {};  // the first sample that shows it
     base::WallTime last_delivery{};
     bool has_no_requests = false;  // no pending pull requests and no unacked messages
     bool has_exited = false;       // a client disconnected as deliveries ended, e.g. a cron job
@@ -119,9 +131,11 @@ class FlowWatch {
   struct HealthySample {
     std::string server_id;
     base::Time taken{};
-    bool is_indispensable = false;  // a group has no quorum without the server
+    bool is_indispensable = false;   // a group has no quorum without the server
+    base::nanoseconds unobserved{};  // up to then
   };
 
+  void update_unobserved(const Snapshot& now, base::Time time);
   void update_outages(const Snapshot& now);
   void update(Flow& flow, const RaftGroupView& group) const;
   void note_silence(Flow& flow, base::Time time) const;
@@ -138,7 +152,9 @@ class FlowWatch {
   ConsumerDelays delays_;
   std::set<std::string> indispensable_;                // nodes, according to groups_
   std::map<std::string, HealthySample> last_healthy_;  // by node
-  base::nanoseconds longest_outage_{};
+  Outages outages_;
+  std::optional<base::Time> last_response_;  // from any server
+  base::nanoseconds silence_{};              // since then
 };
 
 }  // namespace cluster

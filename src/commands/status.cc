@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/damage.h"
 #include "cluster/diagnosis.h"
 #include "cluster/io/compare_streams.h"
@@ -139,7 +140,8 @@ bool all_healthy(const Session& session,
                  const cluster::Snapshot& snapshot,
                  const cluster::Inspections& inspections) {
   const auto is_planned = [&](const auto& name) { return session.plan.is_member(name); };
-  return session.missing.empty() && std::ranges::all_of(session.found_down, is_planned) &&
+  return session.missing.empty() && cluster::diagnose_cluster(session.plan, snapshot).empty() &&
+         std::ranges::all_of(session.found_down, is_planned) &&
          std::all_of(
              session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
                return cluster::diagnose(snapshot, node.name, inspections).is_healthy();
@@ -197,7 +199,9 @@ std::string describe_problems(const Session& session,
     std::erase(servers, finding.subject);
     missing += output::wrap(finding.subject + ": " + finding.what + " " + finding.remedy, width);
   }
-  return output::diagnoses_text(servers, now, inspections, width) + missing;
+  return output::diagnoses_text(
+             servers, now, inspections, cluster::diagnose_cluster(session.plan, now), width) +
+         missing;
 }
 
 // Returns a line that explains the terms in the table and in the text below it, if there are any.
@@ -210,6 +214,17 @@ std::string legend_of(const output::Table& table,
   if (sentences.empty()) return {};
   return output::wrap(terminal.paint(output::Color::dim, base::join(sentences, " ")),
                       terminal.width);
+}
+
+base::Json problems_json(const Session& session, const cluster::Snapshot& now) {
+  auto list = base::Json::array();
+  for (const auto& problem : cluster::diagnose_cluster(session.plan, now)) {
+    list.push(base::Json::object({{"name", problem.node},
+                                  {"state", name_of(problem.health)},
+                                  {"cause", problem.cause},
+                                  {"remedy", problem.remedy}}));
+  }
+  return list;
 }
 
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
@@ -226,6 +241,7 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
 // Modifies a copy of the session, because a peer marked as down may have reconnected by the next
 // call.
 int print_status(Session session, LiveRun& live_run) {
+  session.poller->refresh();  // some diagnoses compare two samples
   const auto now = session.poller->fetch();
   add_silent_peers(session, now);
   const auto snapshot = with_down_members(session, now);
@@ -243,6 +259,8 @@ int print_status(Session session, LiveRun& live_run) {
     auto json = output::cluster_json(servers, snapshot, drains, inspections);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
+    if (const auto problems = problems_json(session, snapshot); !problems.items().empty())
+      json.set("problems", problems);
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
     if (!controller.empty()) json.set("controller", controller);

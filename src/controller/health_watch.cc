@@ -60,7 +60,8 @@ void HealthWatch::evaluate(const RunOutput& output) {
     });
     const auto& worst = fault == problems.end() ? problems.front() : *fault;
     auto reason = base::shortened(cluster::describe(worst), kMaxProblemBytes);
-    if (problems.size() > 1) reason += fmt::format(" {} servers are affected.", problems.size());
+    if (problems.size() > 1)
+      reason += fmt::format(" natsctl status lists {} problems.", problems.size());
     verdict_ = {fault == problems.end() ? waiting : unhealthy, reason};
   }
 }

@@ -46,10 +46,11 @@ std::string RunOutput::add(const std::string& line) {
     return text;
   }
 
-  for (const auto& server : (*json)["servers"].items()) {
-    if (const auto health = cluster::parse_health(server["state"].text()))
-      servers.push_back(
-          {server["name"].text(), *health, server["cause"].text(), server["remedy"].text()});
+  for (const auto* list : {"servers", "problems"}) {
+    for (const auto& one : (*json)[list].items()) {
+      if (const auto health = cluster::parse_health(one["state"].text()))
+        servers.push_back({one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
+    }
   }
 
   const auto event = run::event_from_json(*json);

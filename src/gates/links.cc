@@ -20,6 +20,19 @@ std::string describe_gateways(const std::set<std::string>& clusters) {
   return "gateways to " + join_names({clusters.begin(), clusters.end()});
 }
 
+// Returns whether no server of the node's cluster had a gateway to `remote` before its change. Such a
+// gateway holds up no run, unless a Raft group needs it for a quorum.
+bool was_down(const GateContext& context, const plan::Node& node, const std::string& remote) {
+  bool is_known = false;
+  for (const auto* member : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
+    const auto before = context.before.find(member->name);
+    if (before == context.before.end()) continue;
+    if (before->second.gateways.contains(remote)) return false;
+    is_known = true;
+  }
+  return is_known;
+}
+
 // Returns the other clusters of the plan that have gateways. A cluster outside the plan is expected
 // if the node had a gateway to it, and another server still has one.
 std::set<std::string> expected_gateways(const GateContext& context,
@@ -32,7 +45,9 @@ std::set<std::string> expected_gateways(const GateContext& context,
     const auto peer = fresh_sample(context, other.name);
     if (other.name == node.name || !peer || !cluster::has_gateways(*peer.sample)) continue;
     const auto& cluster = context.plan.cluster_of(other.name);
-    if (has_gateways && cluster != context.plan.cluster_of(node.name)) expected.insert(cluster);
+    if (has_gateways && cluster != context.plan.cluster_of(node.name) &&
+        !was_down(context, node, cluster))
+      expected.insert(cluster);
     if (before == context.before.end() || !peer.sample->gatewayz) continue;
     for (const auto& remote : before->second.gateways) {
       if (peer.sample->gatewayz->outbound.contains(remote)) expected.insert(remote);

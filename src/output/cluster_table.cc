@@ -134,12 +134,14 @@ std::string explain_columns(const Table& table) {
 std::string diagnoses_text(const std::vector<std::string>& nodes,
                            const cluster::Snapshot& snapshot,
                            const cluster::Inspections& inspections,
+                           const std::vector<cluster::Diagnosis>& of_cluster,
                            int width) {
   constexpr int kSymptomIndent = 2;
   std::vector<cluster::Diagnosis> all;
   for (const auto& node : nodes)
     all.push_back(cluster::diagnose(snapshot, node, inspections));
-  const bool has_outage = std::ranges::any_of(all, &cluster::Diagnosis::is_unavailable);
+  const bool has_outage = std::ranges::any_of(all, &cluster::Diagnosis::is_unavailable) ||
+                          std::ranges::any_of(of_cluster, &cluster::Diagnosis::is_about_links);
 
   const bool uses_jetstream = std::ranges::any_of(
       snapshot.nodes, [](const auto& node) { return cluster::has_jetstream(node.second); });
@@ -156,6 +158,13 @@ std::string diagnoses_text(const std::vector<std::string>& nodes,
                    width,
                    kSymptomIndent);
   }
+
+  constexpr std::size_t kMaxListed = 5;
+  for (std::size_t i = 0; i < std::min(kMaxListed, of_cluster.size()); ++i)
+    text += wrap(describe(of_cluster[i]), width);
+  if (of_cluster.size() > kMaxListed)
+    text += fmt::format("--output json lists {}.\n",
+                        base::count_of(of_cluster.size() - kMaxListed, "more problem"));
   return text;
 }
 

@@ -36,6 +36,7 @@ std::string explain_columns(const Table& table);
 std::string diagnoses_text(const std::vector<std::string>& nodes,
                            const cluster::Snapshot& snapshot,
                            const cluster::Inspections& inspections,
+                           const std::vector<cluster::Diagnosis>& of_cluster,
                            int width);
 
 // Returns a compact server table for the live progress display, built only from data in the run's

@@ -2,6 +2,7 @@
 #include "output/data_verdict.h"
 
 #include "base/text.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/data_loss.h"
 #include "cluster/dead_letters.h"
 #include "cluster/flow_watch.h"
@@ -64,10 +65,12 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
                                   : describe_acceptance(risk);
 }
 
-bool may_have_skipped_messages(const run::RunState& state, const std::string& key) {
+// Returns whether the run has a finding of this kind about one of the stream's consumers.
+bool has_consumer_with(const findings::Kind& kind,
+                       const run::RunState& state,
+                       const std::string& key) {
   return std::ranges::any_of(state.findings, [&](const findings::Finding& finding) {
-    return finding.id == cluster::kMessagesSkipped.id &&
-           finding.subject.starts_with(cluster::path_of(key) + "/");
+    return finding.id == kind.id && finding.subject.starts_with(cluster::path_of(key) + "/");
   });
 }
 
@@ -124,8 +127,10 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
       if (now->second.created <= start.taken) ++verdict.remaining_streams;
     }
     auto difference = find_stream_difference(state.accepted, key, start, end);
-    if (difference.empty() && may_have_skipped_messages(state, key))
+    if (difference.empty() && has_consumer_with(cluster::kMessagesSkipped, state, key))
       difference = " may have dropped messages while a consumer was stalled";
+    if (difference.empty() && has_consumer_with(cluster::kConsumerAhead, state, key))
+      difference = describe_acceptance(&cluster::kConsumerAhead);
     if (difference.empty()) {
       ++verdict.complete_streams;
     } else {

@@ -41,6 +41,7 @@ void apply_event(RunResult& result, const run::Event& event) {
   if (const auto* ending = event.ending()) {
     result.consumers = ending->consumers;
     result.longest_outage = std::max(result.longest_outage, ending->longest_outage);
+    result.is_outage_ongoing = ending->is_outage_ongoing;
     if (ending->traffic) result.traffic = ending->traffic;
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;

@@ -35,6 +35,7 @@ struct RunResult {
   std::optional<probe::ProbeResult> traffic;  // nullopt if there was no traffic probe
   run::ConsumerReport consumers;              // as observed by the last natsctl process
   base::milliseconds longest_outage{};        // see run::Ending
+  bool is_outage_ongoing = false;
   // The JetStream state at the end of the run, or nullopt without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
 

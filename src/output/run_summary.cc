@@ -40,10 +40,7 @@ std::string node_marks(const ProgressState& progress,
   std::string text;
   std::string line;
   for (const auto& node : nodes) {
-    const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-    const bool has_failed = ending.faulty_servers.empty()
-                                ? failed != nullptr && failed->node == node
-                                : base::contains(ending.faulty_servers, node);
+    const bool has_failed = base::contains(ending.faulty_servers, node);
     if (!has_failed && (state.has_steps_left(node) || !progress.time_by_node.contains(node)))
       continue;
     const auto mark = has_failed
@@ -160,10 +157,12 @@ std::string describe_consumer_impact(const run::ConsumerReport& consumers) {
   return base::join(parts, "; ");
 }
 
-std::string describe_outage(base::milliseconds longest) {
+std::string describe_outage(base::milliseconds longest, bool is_ongoing) {
   if (longest == base::milliseconds()) return {};
-  return "R1 and R2 streams were offline for up to " +
-         format_whole_seconds(std::chrono::ceil<std::chrono::seconds>(longest));
+  const auto duration = format_whole_seconds(std::chrono::ceil<std::chrono::seconds>(longest));
+  return is_ongoing
+             ? "R1 and R2 streams have been offline for up to " + duration + ", and still are"
+             : "R1 and R2 streams were offline for up to " + duration;
 }
 
 std::string summary_text(const ProgressState& progress,
@@ -179,11 +178,22 @@ std::string summary_text(const ProgressState& progress,
   const auto add = [&](const std::string& line) {
     if (!line.empty()) text += wrap(line, terminal.width);
   };
+  const auto add_outages = [&] {
+    add(describe_outage(ending.longest_outage, ending.is_outage_ongoing));
+    if (!ending.leaderless_stream.empty())
+      add(fmt::format("Stream {} had no leader for at least {}",
+                      ending.leaderless_stream,
+                      format_whole_seconds(ending.longest_leaderless)));
+    if (ending.unobserved > base::milliseconds())
+      add(fmt::format(
+          "natsctl could not see the cluster for {}; any outage in that time is unknown",
+          format_whole_seconds(ending.unobserved)));
+  };
   if (state.succeeded()) {
     add(terminal.paint(Color::green, state.message) + ", " +
         format_whole_seconds(state.ended - state.started));
     add(describe_verification(state, ending));
-    add(describe_outage(ending.longest_outage));
+    add_outages();
     add(describe_consumer_impact(ending.consumers));
     add(state.balance);
   } else {
@@ -191,11 +201,9 @@ std::string summary_text(const ProgressState& progress,
     if (!playbook::members_of(state.steps).empty() ||
         playbook::describe_progress(state.steps, state.done, state.undo))
       add(run::describe_servers(state));
-    if (run::is_rolled_back(ending.reason)) {
-      add(describe_verification(state, ending));
-      add(describe_outage(ending.longest_outage));
-      add(state.balance);
-    }
+    if (run::is_rolled_back(ending.reason)) add(describe_verification(state, ending));
+    add_outages();
+    if (run::is_rolled_back(ending.reason)) add(state.balance);
     if (ending.impact.empty() || !ending.consumers.stalled.empty())
       add(describe_consumer_impact(ending.consumers));
   }

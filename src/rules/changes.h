@@ -147,6 +147,12 @@ inline constexpr Change kRecoversBeyondLimit{2, 12, 5};
 // In older versions, they survive only in work queues on a standalone server.
 // Source: server/stream.go, ackMsg; PR 7845; seen with 2.9.25 to 2.15.1.
 inline constexpr Change kKeepsDeadLetters{2, 12, 5};
+// From this version on, a server that starts moves an R1 consumer that is ahead of its stream to the
+// stream's end. Source: PR 7692.
+inline constexpr Change kResetsConsumerAhead{2, 14, 0};
+// In older versions, the other servers count the storage of a removed peer toward each account's
+// limit until they restart. Source: nats-server issue 8563; seen with 2.14.5.
+inline constexpr Change kForgetsRemovedUsage{2, 14, 7};
 // From this version on, the default storage limit is based on the free disk space plus the space
 // that JetStream already uses.
 // Source: server/jetstream.go, dynJetStreamConfig; PR 8503.

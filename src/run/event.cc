@@ -194,6 +194,10 @@ void map_fields(Ending& data, auto&& field) {
   field("faulty_servers", data.faulty_servers);
   field("consumers", data.consumers);
   field("longest_outage", data.longest_outage);
+  field("outage_ongoing", data.is_outage_ongoing);
+  field("longest_leaderless", data.longest_leaderless);
+  field("leaderless_stream", data.leaderless_stream);
+  field("unobserved", data.unobserved);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);
   field("canary", data.canary);

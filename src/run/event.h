@@ -272,11 +272,15 @@ struct Ending {
   std::vector<std::string> risks = {};       // risks that must be accepted to continue
   std::vector<std::string> follow_ups = {};  // manual follow-up tasks, one sentence each
   std::vector<std::string> impact = {};      // describes the impact on applications
-  std::vector<std::string> faulty_servers =
-      {};  // that are unavailable, or have crashed with the change
+  // The servers that are unavailable or have crashed with the change. If there are none, the server of
+  // the failed step, unless a link between servers explains the failure.
+  std::vector<std::string> faulty_servers = {};
   ConsumerReport consumers = {};
-  base::milliseconds
-      longest_outage{};  // of R1 and R2 streams and consumers; see cluster::FlowWatch
+  base::milliseconds longest_outage{};  // this and the next four: see cluster::Outages
+  bool is_outage_ongoing = false;
+  base::milliseconds longest_leaderless{};
+  std::string leaderless_stream = {};
+  base::milliseconds unobserved{};
   bool is_rollback_blocked = false;
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
   std::vector<std::string> canary = {};          // the result of canary analysis, one line each

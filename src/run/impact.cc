@@ -137,8 +137,10 @@ Lines describe_faults(const RunState& state, const ImpactEvidence& evidence) {
     }
     if (fault.health == cluster::Health::down)
       fault.remedy = remedy_for_down_server(state, fault, evidence);
-    lines.push_back(describe(fault, find_symptoms(evidence.now, fault)));
+    lines.push_back(describe(fault, find_symptoms(evidence.now, fault, state.before)));
   }
+  for (std::size_t i = 0; i < std::min(kMaxFaults, evidence.problems.size()); ++i)
+    lines.push_back(describe(evidence.problems[i]));
   if (!evidence.kept_for_quorum.empty())
     lines.push_back(evidence.kept_for_quorum +
                     " was not reverted, because JetStream would lose its quorum without it.");
@@ -210,13 +212,16 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
   std::erase_if(certain.stalls, [](const auto& stall) {
     return stall.cause == cluster::Stall::Cause::no_messages;
   });
-  const bool is_explained = has_unavailable_server(evidence);
+  const bool is_explained =
+      has_unavailable_server(evidence) ||
+      std::ranges::any_of(evidence.problems, &cluster::Diagnosis::is_about_links);
   if (!certain.stalls.empty()) {
     auto lines = describe_stalls(state, certain);
     if (is_explained) lines.pop_back();  // the fault has the remedy
     return lines;
   }
-  if (reason == Reason::failed_and_rolled_back && evidence.faults.empty() &&
+  const bool has_diagnosis = !evidence.faults.empty() || !evidence.problems.empty();
+  if (reason == Reason::failed_and_rolled_back && !has_diagnosis &&
       (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
     return {"natsctl rolled back to the old version and sees no remaining application impact."};
 
@@ -224,10 +229,13 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
   if (auto lines = describe_possible_impact(state, evidence); !lines.empty()) return lines;
 
   // All other risks already describe their impact on applications.
-  if (!evidence.risks.empty() || !evidence.faults.empty() || reason == Reason::clients_missing)
-    return {};
+  if (!evidence.risks.empty() || has_diagnosis || reason == Reason::clients_missing) return {};
   if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
+  // The summary goes on to state the outage.
+  if (const auto& outages = evidence.outages;
+      outages.longest + outages.longest_leaderless + outages.unobserved > base::nanoseconds())
+    return {"All servers are responding now, and no stream is stalled."};
   return {"No application impact seen: all servers are responding and no stream is stalled."};
 }
 

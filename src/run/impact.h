@@ -17,10 +17,12 @@ struct ImpactEvidence {
   Reason reason = Reason::internal_error;
   std::vector<std::string> risks = {};  // risks that must be accepted to continue
   std::vector<cluster::Stall> stalls = {};
-  gates::Lag lag = {};                          // replica lag at the last health gate
-  std::vector<cluster::Diagnosis> faults = {};  // of members
-  cluster::Snapshot now = {};                   // for their symptoms
-  std::string kept_for_quorum = {};             // a failed server that was not reverted
+  gates::Lag lag = {};                            // replica lag at the last health gate
+  std::vector<cluster::Diagnosis> faults = {};    // of members
+  std::vector<cluster::Diagnosis> problems = {};  // of the cluster; see cluster::diagnose_cluster()
+  cluster::Outages outages = {};
+  cluster::Snapshot now = {};        // for their symptoms
+  std::string kept_for_quorum = {};  // a failed server that was not reverted
   bool is_rollback_blocked = false;
 };
 

@@ -12,6 +12,7 @@
 #include "checks/check_table.h"
 #include "checks/jetstream_checks.h"
 #include "checks/late_incompatibility.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/damage.h"
 #include "cluster/data_loss.h"
 #include "cluster/io/compare_streams.h"
@@ -118,12 +119,34 @@ void preview_rollback(const Execution& run,
 }
 
 std::vector<std::string> find_faulty_servers(const Execution& run,
-                                             const std::vector<cluster::Diagnosis>& faults) {
-  auto names = run.exits.check_no_crash() ? std::set<std::string>() : run.state().crashed;
+                                             const std::vector<cluster::Diagnosis>& faults,
+                                             const std::vector<cluster::Diagnosis>& problems) {
+  const auto& state = run.state();
+  auto names = run.exits.check_no_crash() ? std::set<std::string>() : state.crashed;
   for (const auto& fault : faults) {
     if (fault.is_unavailable()) names.insert(fault.node);
   }
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  if (names.empty() && failed != nullptr && !failed->node.empty() &&
+      std::ranges::none_of(problems, &cluster::Diagnosis::is_about_links))
+    names.insert(failed->node);
   return {names.begin(), names.end()};
+}
+
+// Returns the lasting problems that are not about one server.
+std::vector<cluster::Diagnosis> find_problems(const Execution& run, const cluster::Snapshot& now) {
+  auto problems = cluster::diagnose_cluster(run.context.plan, now);
+  std::erase_if(problems, [](const auto& problem) { return problem.is_transient(); });
+  return problems;
+}
+
+void add_outages(Ending& ending, const cluster::Outages& outages) {
+  using std::chrono::ceil;
+  ending.longest_outage = ceil<base::milliseconds>(outages.longest);
+  ending.is_outage_ongoing = outages.is_ongoing;
+  ending.longest_leaderless = ceil<base::milliseconds>(outages.longest_leaderless);
+  ending.leaderless_stream = outages.leaderless_stream;
+  ending.unobserved = ceil<base::milliseconds>(outages.unobserved);
 }
 
 }  // namespace
@@ -565,7 +588,10 @@ Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, faults, ending);
-  ending.faulty_servers = find_faulty_servers(run_, faults);
+  const auto problems = can_diagnose ? find_problems(run_, now) : std::vector<cluster::Diagnosis>();
+  ending.faulty_servers = find_faulty_servers(run_, faults, problems);
+  const auto outages = run_.context.flows->outages();
+  add_outages(ending, outages);
 
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())
@@ -581,6 +607,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .stalls = run_.context.flows->stalls(),
                                      .lag = run_.steps.lag(),
                                      .faults = faults,
+                                     .problems = problems,
+                                     .outages = outages,
                                      .now = now,
                                      .kept_for_quorum = run_.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});
@@ -597,8 +625,6 @@ Result<Outcome> Runner::end(Outcome outcome) {
                          .instances_reconnected = applications.instances_reconnected};
   ending.canary = run_.summarize_canary(outcome);
   ending.consumers = report_consumers(run_.context);
-  ending.longest_outage =
-      std::chrono::ceil<base::milliseconds>(run_.context.flows->longest_outage());
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
 
   ending.jetstream = read_final_streams(run_, outcome.reason);

@@ -157,6 +157,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.is_isolated = host.has_crashed = true;
     host.down_since = world().clock.now();
     world().elect_leaders();
+  } else if (event == "loses-route") {
+    host.cut_off_from = words.at(2);
   } else if (event == "disables-jetstream") {
     if (host.server) host.server->has_disabled_jetstream = true;
     host.down_since = world().clock.now();
@@ -203,6 +205,7 @@ void Scenario::affect_server(Host& host, const Words& words) {
   } else if (event == "recovers") {
     host.rejects_requests = host.is_unreachable = host.is_isolated = false;
     host.stalled_until = {};
+    host.cut_off_from.clear();
     host.crashing_version.clear();
     if (host.server && host.server->has_disabled_jetstream) world().stop_by_hand(host);
     if (!host.server && !host.is_temporary) CHECK(world().start(host));

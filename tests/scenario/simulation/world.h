@@ -90,6 +90,7 @@ struct Host {
   base::Time stalled_until{};     // its server accepts connections, and does not respond
   bool rejects_requests = false;  // that would change something
   bool is_unreachable = false;    // for natsctl only
+  std::string cut_off_from = {};  // the peer to which it has no route
   bool is_isolated = false;       // from the other servers, but not from natsctl
   bool is_supervised = false;     // its server is started again a second after a crash
   bool crashes_on_reload = false;

@@ -42,6 +42,43 @@ findings::Findings check_recorded_damage(checks::Input input) {
 }  // namespace
 
 TEST_SUITE("checks: JetStream") {
+  TEST_CASE_FIXTURE(JetStreamPair,
+                    "a consumer ahead of its stream is a risk if the restart would move it") {
+    make_single("file");
+    plan.release.version = "2.14.5";
+    jetstream.streams[0].consumers = {{.leader = "B", .delivered = 100, .replicas = 1}};
+    jetstream.show(cluster);
+    CHECK(found_by(checks::check_consumers_ahead).empty());
+    jetstream.streams[0].consumers[0].delivered = 200;
+    jetstream.show(cluster);
+    CHECK(finds(found_by(checks::check_consumers_ahead), "consumer-ahead", "APP/SINGLE/DUR"));
+    plan.release.version = "2.12.15";
+    CHECK(found_by(checks::check_consumers_ahead).empty());
+  }
+
+  TEST_CASE_FIXTURE(JetStreamPair,
+                    "removing a peer is a risk if an account cannot hold its replicas twice") {
+    const auto with_limit = [&](std::uint64_t limit, const std::string& version) {
+      for (const auto* node : {"A", "B"})
+        cluster.change(node, [&](auto& server) { server.version = version; });
+      jetstream.show(cluster, [&](const std::string&, nats::Jsz& jsz) {
+        auto& account = jsz.account_details[0];
+        account.stream_detail[0].state.bytes = 26;
+        account.storage = 78;
+        account.reserved_storage = limit;
+      });
+      return finds(findings([](const checks::Input& input) {
+                     return checks::check_account_limits(input, {"D"});
+                   }),
+                   "account-over-limit",
+                   "APP");
+    };
+    jetstream.streams = {{.copies = {"A", "B", "D"}}};
+    CHECK(with_limit(100, "2.14.5"));
+    CHECK_FALSE(with_limit(200, "2.14.5"));
+    CHECK_FALSE(with_limit(100, "2.14.7"));
+  }
+
   TEST_CASE_FIXTURE(JetStreamPair, "a meta group of two is a risk if a server restarts") {
     CHECK(problem_ids(found_by(checks::check_jetstream)) == Ids{"jetstream-api-offline"});
     plan.release.version = "2.9.10";

@@ -70,13 +70,50 @@ TEST_SUITE("cluster: flow watch") {
       pass(1);
     };
     restart_a();
-    CHECK(watch.longest_outage() == 0s);
+    CHECK(watch.outages().longest == 0s);
 
     stream().replicas = 1;
     stream().copies = {"A"};
     pass(2);
     restart_a();
-    CHECK(watch.longest_outage() == 4s);
+    CHECK(watch.outages().longest == 4s);
+    CHECK(watch.outages().unobserved == 0s);
+
+    servers.change("A", [](auto& server) { server.up = false; });
+    pass(9);
+    CHECK(watch.outages().longest == 9s);  // it has not ended
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "the time in which no server responds is unknown, and no outage") {
+    stream().replicas = 1;
+    stream().copies = {"A"};
+    pass(2);
+    const auto set_hanging = [&](bool hangs) {
+      for (const auto* node : {"A", "B", "D"})
+        servers.change(node, [&](auto& server) { server.hangs = hangs; });
+    };
+    set_hanging(true);
+    pass(39);
+    CHECK(watch.outages().unobserved == 39s);
+    set_hanging(false);
+    servers.change("A", [](auto& server) { server.restart("2.10.29"); });
+    pass(1);
+    CHECK(watch.outages().unobserved == 40s);
+    CHECK(watch.outages().longest == 0s);
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "a stream without a leader is an outage only beyond an election") {
+    const auto lose_leader_for = [&](int seconds) {
+      stream().leader = "";
+      pass(seconds);
+      stream().leader = "A";
+      pass(1);
+    };
+    lose_leader_for(4);
+    CHECK(watch.outages().leaderless_stream.empty());
+    lose_leader_for(12);
+    CHECK(watch.outages().leaderless_stream == "APP/ORDERS");
+    CHECK(watch.outages().longest_leaderless == 11s);
   }
 
   TEST_CASE_FIXTURE(

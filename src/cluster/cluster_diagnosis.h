@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/diagnosis.h"
+#include "cluster/raft_groups.h"
+#include "findings/finding.h"
+#include "plan/plan.h"
+
+#include <vector>
+
+// Determines what is wrong with a cluster apart from its individual servers (diagnosis.h): routes,
+// gateways, the meta group, accounts and consumers. /healthz covers none of these reliably. A cluster
+// is healthy if neither module has a diagnosis. No I/O.
+//
+// Each diagnosis rests on what responding servers report. A route to an unavailable server is only a
+// symptom, and gets no diagnosis.
+namespace cluster {
+
+extern const findings::Kind kConsumerAhead;  // subject: the consumer
+
+// Takes time linear in the number of routes, streams and consumers.
+std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& now);
+
+// A consumer whose position is beyond the last sequence of its stream. This happens if a server loses
+// unsynced messages in a power failure, but keeps the consumer's state. The consumer then ignores new
+// messages until the stream has caught up. Source: nats-server issues 4566, 5412 and 6159.
+struct ConsumerAhead {
+  RaftGroupView consumer;  // points into the snapshot
+  std::uint64_t position = 0;
+  std::uint64_t last_seq = 0;
+};
+
+// Needs two samples, because /jsz reads a busy stream before its consumers.
+std::vector<ConsumerAhead> find_consumers_ahead(const Snapshot& now);
+
+}  // namespace cluster

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/cluster_diagnosis.h"
+
+#include "tests/support/fake_cluster.h"
+#include "tests/support/fake_jetstream.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+using cluster::Health;
+using States = std::vector<Health>;
+
+// A, B and D with an R3 stream and its consumer.
+struct ClusterFixture {
+  support::FakeCluster servers{{"A", "B", "D"}};
+  support::FakeJetStream jetstream{.streams = {{.consumers = {{}}}}};
+  base::nanoseconds uptime = 1h;
+  std::function<void(cluster::Sample&)> adjust = [](auto&) {};
+
+  ClusterFixture() { jetstream.show(servers); }
+
+  std::vector<cluster::Diagnosis> diagnoses() const {
+    auto now = servers.snapshot({});
+    for (auto& [node, sample] : now.nodes) {
+      if (!sample.varz) continue;
+      sample.varz->now = sample.varz->start + uptime;
+      adjust(sample);
+    }
+    return cluster::diagnose_cluster(servers.plan(), now);
+  }
+
+  States states() const {
+    States all;
+    for (const auto& diagnosis : diagnoses())
+      all.push_back(diagnosis.health);
+    return all;
+  }
+
+  void cut_route() {
+    servers.change("A", [](auto& server) { server.cut_off = {"B"}; });
+    servers.change("B", [](auto& server) { server.cut_off = {"A"}; });
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("cluster: diagnosis of the cluster") {
+  TEST_CASE_FIXTURE(ClusterFixture, "neither a healthy cluster nor a stopped server has one") {
+    CHECK(diagnoses().empty());
+    servers.change("D", [](auto& server) { server.up = false; });
+    CHECK(diagnoses().empty());
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "waiting helps a missing route only after a start") {
+    cut_route();
+    REQUIRE(states() == States{Health::no_route});
+    CHECK(diagnoses()[0].cause == "A has no route to B");
+    CHECK_FALSE(diagnoses()[0].is_transient());
+    uptime = 5s;
+    CHECK(diagnoses().at(0).is_transient());
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "a configured gateway must be connected") {
+    std::string cut_off;
+    adjust = [&](cluster::Sample& sample) {
+      sample.varz->gateway = *base::Json::parse(
+          R"({"name": "demo", "gateways": [{"name": "demo"}, {"name": "west"}]})");
+      sample.gatewayz = nats::Gatewayz{.name = "demo"};
+      if (sample.node != cut_off) sample.gatewayz->outbound["west"] = "W-1";
+    };
+    CHECK(diagnoses().empty());
+    cut_off = "B";
+    CHECK(diagnoses().at(0).cause == "B has no gateway connection to cluster west");
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "an election is expected only with a connected majority") {
+    jetstream.meta_leader = "";
+    jetstream.show(servers);
+    CHECK(states() == States{Health::electing});
+    SUBCASE("a route is missing") {
+      cut_route();
+      CHECK(states() == States{Health::no_route, Health::no_meta_quorum});
+    }
+    SUBCASE("two servers are down") {
+      for (const auto* node : {"B", "D"})
+        servers.change(node, [](auto& server) { server.up = false; });
+      CHECK(states() == States{Health::no_meta_quorum});
+    }
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "an account is full once the next message may not fit") {
+    adjust = [](cluster::Sample& sample) { sample.varz->max_payload = 1 << 20; };
+    const auto with_usage = [&](std::uint64_t used, std::uint64_t limit) {
+      jetstream.show(servers, [&](const std::string&, nats::Jsz& jsz) {
+        jsz.account_details[0].storage = used;
+        jsz.account_details[0].reserved_storage = limit;
+      });
+      return states();
+    };
+    CHECK(with_usage(9'000, 10'000).empty());
+    CHECK(with_usage(9'950, 10'000) == States{Health::account_full});
+    CHECK(with_usage(9'950, 0).empty());
+    CHECK(with_usage(9'950, UINT64_MAX).empty());
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "a consumer is ahead only of a stream that was read after it") {
+    auto& stream = jetstream.streams[0];
+    for (int i = 0; i < 3; ++i) {  // busy: each response has the consumer ahead
+      stream.consumers[0].delivered = (stream.last += 100) + 5;
+      jetstream.show(servers);
+      CHECK(diagnoses().empty());
+    }
+    jetstream.show(servers);
+    CHECK(states() == States{Health::consumer_ahead});
+  }
+}
