@@ -159,7 +159,16 @@ findings::Findings confine_if_foreign(ServerConfig& config, const plan::Plan& pl
   if (platform::temp_node_runs_as(plan, copied_member(plan))) return {};
   const auto& node = plan.temp_node->node;
   const auto& model = copied_member(plan).name;
-  const auto confined = ConfigEditor(config).confine(node.executor.dir, TlsFiles::keep);
+  ConfigEditor editor(config);
+  auto confined = editor.confine(node.executor.dir, TlsFiles::keep);
+  // Outside the member's container, its TLS files have other paths.
+  if (const auto files = confined.kept_files; !files.empty()) {
+    const auto member = platform::make_executor(copied_member(plan));
+    editor.replace_paths([&](const std::string& path) {
+      return files.contains(path) ? member->path_on_host(path).string() : path;
+    });
+    confined.kept_files = editor.confine(node.executor.dir, TlsFiles::keep).kept_files;
+  }
 
   findings::Findings found;
   if (!confined.removed_keys.empty()) {

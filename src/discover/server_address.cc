@@ -103,6 +103,9 @@ CandidateNames candidate_names(const plan::Node& node,
   if (const auto advertised = config ? config->advertised(config::Listener::clients) : std::nullopt;
       advertised && plan::Address{advertised->host}.has_host_name())
     names.required.push_back(advertised->host);
+  for (const auto& route : config ? config->routes() : std::vector<nats::Url>()) {
+    if (plan::Address{route.host}.has_host_name()) names.optional.push_back(route.host);
+  }
   // A Pod has a tunnel, which makes its certificate trustworthy without a further connection.
   if (platform::uses_pod_template(node)) names.optional.clear();
   return names;

@@ -9,6 +9,7 @@
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
+#include "nats/protocol.h"
 #include "net/dialer.h"
 #include "net/nats_connection.h"
 #include "net/port_check.h"
@@ -119,8 +120,10 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
     return config && maps_to_port(address, config->address(listener).port, installation);
   };
   const auto serves_another_protocol = [&](const plan::Address& address) {
-    return std::ranges::any_of(
-        config::kListeners, [&](config::Listener listener) { return serves(address, listener); });
+    return address.port == nats::kDefaultClientPort ||
+           std::ranges::any_of(config::kListeners, [&](config::Listener listener) {
+             return serves(address, listener);
+           });
   };
 
   const auto& executor = installation.executor;

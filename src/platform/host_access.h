@@ -31,6 +31,11 @@ class HostAccess {
   }
 
   virtual base::Result<std::string> read_file(const plan::fs::path& file) = 0;
+
+  // Returns the path that one of the server's files has on its host, which differs if the file is
+  // mounted into a container. Returns `file` if there is no other path.
+  virtual plan::fs::path path_on_host(const plan::fs::path& file) { return file; }
+
   // Returns when the file was last written or replaced, rounded up if timestamps have one-second
   // resolution. Returns ErrorCode::not_found if the file does not exist; any other error means that
   // the time is unknown.

@@ -617,6 +617,13 @@ Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
   return TRY(files()).read(file);
 }
 
+plan::fs::path ContainerExecutor::path_on_host(const plan::fs::path& file) {
+  const auto in_container = files();
+  if (!in_container) return file;
+  const auto mounted = in_container->on_host({{file, ""}}, node_, "");
+  return mounted ? mounted->front().path : file;
+}
+
 Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->change_time(file);
   return TRY(files()).change_time(file);

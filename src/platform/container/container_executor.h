@@ -60,6 +60,7 @@ class ContainerExecutor final : public Executor {
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
+  plan::fs::path path_on_host(const plan::fs::path& file) override;
   base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
   base::Result<void> write_file(const plan::fs::path& file,
                                 const std::string& text,

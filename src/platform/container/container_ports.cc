@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
+#include "nats/protocol.h"
 #include "plan/temp_node.h"
 #include "platform/host/script_call.h"
 
@@ -72,7 +73,14 @@ std::vector<net::Listener> mentioned_listeners(std::vector<net::Listener> listen
   std::map<int, int> best;
   for (const auto& listener : listeners)
     best[listener.port] = std::max({best[listener.port], rank(listener), 1});
-  std::erase_if(listeners, [&](const auto& one) { return rank(one) < best.at(one.port); });
+  const auto is_default = [&](const net::Listener& one) {
+    return one.port == nats::kDefaultClientPort && !mentions(std::to_string(one.port));
+  };
+  std::erase_if(listeners,
+                [&](const auto& one) { return rank(one) < best.at(one.port) && !is_default(one); });
+  std::ranges::stable_sort(listeners, {}, [&](const net::Listener& one) {
+    return is_default(one) ? (mentions(one.host) ? 1 : 2) : 0;
+  });
   return listeners;
 }
 

@@ -40,6 +40,7 @@ ContainerPorts select_ports(const Container& container,
 
 // Returns the listeners whose port appears in `settings`, which is the text of a container's
 // arguments and config. Of several listeners on one port, prefers those whose address appears too.
+// The default client port need not appear. It then comes last, because it may be another server's.
 std::vector<net::Listener> mentioned_listeners(std::vector<net::Listener> listeners,
                                                const std::string& settings);
 

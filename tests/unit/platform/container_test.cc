@@ -172,6 +172,14 @@ TEST_SUITE("platform: container inspection") {
         Addresses{"10.0.0.11:8222"});
     CHECK(listeners_for("host: 10.0.0.1, http: \"[::1]:8222\"") == Addresses{"[::1]:8222"});
     CHECK(listeners_for("-a h1 -m 8222").size() == 3);
+
+    const auto with_default = platform::mentioned_listeners(
+        {{"10.0.0.1", 4222}, {"10.0.0.2", 4222}, {"10.0.0.2", 6222}, {"10.0.0.2", 4223}},
+        "host: 10.0.0.2, cluster { port: 6222 }");
+    REQUIRE(with_default.size() == 3);
+    CHECK(with_default[0].port == 6222);
+    CHECK(with_default[1].host == "10.0.0.2");
+    CHECK(with_default[1].port == 4222);
   }
 
   TEST_CASE("a container without a working directory starts in the root directory") {
