@@ -86,7 +86,9 @@ Options listed_options(const CLI::App& app) {
   auto options = app.get_options([](const CLI::Option* option) {
     return !option->get_group().empty() && !option->get_name().starts_with("--help");
   });
-  std::ranges::stable_partition(options, &CLI::Option::get_positional);
+  std::stable_partition(options.begin(), options.end(), [](const CLI::Option* option) {
+    return option->get_positional();
+  });
   return options;
 }
 

@@ -106,6 +106,17 @@ bool needs_monitoring_proxy(Session& session) {
   return sample == nullptr || !sample->varz;
 }
 
+int refuse_unmonitored(const Session& session) {
+  return output::fail(
+      session.settings.output,
+      run::Reason::findings,
+      name_unmonitored_members(session.plan) +
+          " no monitoring port that natsctl can find, so the cluster's health is unknown; set "
+          "`http_port: 8222` in the configs (`-m 8222` on the command line), or pass system "
+          "account credentials with --system-user or --system-creds. natsctl upgrade needs "
+          "neither, because it monitors them through a temporary node");
+}
+
 std::string name_unmonitored_members(const plan::Plan& plan) {
   constexpr std::size_t kMaxNames = 3;
   std::vector<std::string> names;

@@ -39,6 +39,9 @@ class MonitoringProxy {
 // not running yet.
 bool needs_monitoring_proxy(Session& session);
 
+// Reports that a read-only command cannot see the servers without a proxy. Returns the exit code.
+int refuse_unmonitored(const Session& session);
+
 // Returns the start of a sentence about the servers that have no monitoring port, such as "n1 has"
 // or "n1, n2 have". The caller appends the rest.
 std::string name_unmonitored_members(const plan::Plan& plan);

@@ -8,6 +8,7 @@
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/monitoring_proxy.h"
 #include "commands/release_path.h"
 #include "platform/runbook.h"
 #include "playbook/runbook.h"
@@ -151,6 +152,7 @@ base::Result<base::Json> request_about_group(Session& session, const StreamReque
 int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto [opened, failure] = open_session(settings, source);
   if (!opened) return failure;
+  if (needs_monitoring_proxy(*opened)) return refuse_unmonitored(*opened);
   const auto playbook = load_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
 

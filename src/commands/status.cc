@@ -349,17 +349,7 @@ int show_status(const Settings& settings, const StatusOptions& options) {
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
   const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
   if (!session) return failure;
-  if (needs_monitoring_proxy(*session))
-    return output::fail(
-        settings.output,
-        run::Reason::findings,
-        name_unmonitored_members(session->plan) +
-            " no monitoring port that natsctl can find, so the cluster's health is unknown; set "
-            "`http_port: 8222` "
-            "in the configs "
-            "(`-m 8222` on the command line), or pass system account credentials with "
-            "--system-user or --system-creds. natsctl upgrade needs neither, because it monitors "
-            "them through a temporary node");
+  if (needs_monitoring_proxy(*session)) return refuse_unmonitored(*session);
   LiveRun live_run(*session);
   return options.watch ? watch_status(*session, live_run, *interval)
                        : print_status(*session, live_run);

@@ -59,12 +59,18 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   if (!session) return failure;
   session->mention_missing();
   const auto& plan = session->plan;
-  if (!plan.temp_node) {
-    output::print_error(options.source.is_file()
-                            ? options.source.locations.front() + ": no `temp_node` in the plan"
-                            : "cannot determine where to run a temporary node for this cluster; "
-                              "add `temp_node` to a plan file");
+  if (!plan.temp_node && !session->is_discovered) {
+    output::print_error(options.source.locations.front() + ": no `temp_node` in the plan");
     return run::kUsageError;
+  }
+  if (!plan.temp_node) {
+    return output::fail(
+        settings.output,
+        run::Reason::not_ready,
+        plan.nodes.front().route
+            ? "a temporary node does not join these containers by default; to run one on their "
+              "host, pass a nats-server with --binary, or add `temp_node` to a plan file"
+            : "the server has no route port, so a temporary node cannot join it");
   }
   if (add && !session->complete_releases(release::ReleaseFor::temp_node)) return run::kRefused;
 

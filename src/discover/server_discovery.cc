@@ -375,7 +375,8 @@ class ClusterSearch {
     return Error(
         ErrorCode::io,
         "no monitoring port found, and the host is not accessible over ssh; pass a monitoring URL, "
-        "--ssh HOST, or system account credentials with --system-user or --system-creds");
+        "--ssh HOST, or system account credentials with --system-user or --system-creds, or set "
+        "`http_port: 8222` in the config");
   }
 
   // ---- servers that are reported by other servers

@@ -8,6 +8,7 @@
 #include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/execute_run.h"
+#include "commands/monitoring_proxy.h"
 #include "findings/not_checked.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -382,6 +383,8 @@ int review_snapshot(const commands::Settings& settings, const Options& options, 
 Input read_running_cluster(const commands::Settings& settings, const Options& options) {
   auto opened = commands::open_session(settings, options.source);
   if (!opened.session) return {.failed = opened.exit_code};
+  if (commands::needs_monitoring_proxy(*opened.session))
+    return {.failed = commands::refuse_unmonitored(*opened.session)};
   Input input{.session = std::move(opened.session), .failed = run::kUsageError};
   auto& session = *input.session;
   input.plan = session.plan;

@@ -140,6 +140,14 @@ std::vector<cluster::Diagnosis> find_problems(const Execution& run, const cluste
   return problems;
 }
 
+findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
+  findings::Findings found;
+  for (const auto& consumer : flows.consumers_in_doubt())
+    found.push_back(cluster::kMessagesSkipped.at(
+        consumer, "The consumer may have missed messages while it was stalled."));
+  return found;
+}
+
 void add_outages(Ending& ending, const cluster::Outages& outages) {
   using std::chrono::ceil;
   ending.longest_outage = ceil<base::milliseconds>(outages.longest);
@@ -593,10 +601,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   const auto outages = run_.context.flows->outages();
   add_outages(ending, outages);
 
-  findings::Findings doubts;
-  for (const auto& consumer : run_.context.flows->consumers_in_doubt())
-    doubts.push_back(cluster::kMessagesSkipped.at(
-        consumer, "The consumer may have missed messages while it was stalled."));
+  const auto doubts = find_skipped_messages(*run_.context.flows);
   if (!doubts.empty() && outcome.is_recorded)
     TRY(run_.recorder.record({.data = FindingsRecorded{doubts}}));
 
@@ -626,7 +631,6 @@ Result<Outcome> Runner::end(Outcome outcome) {
   ending.canary = run_.summarize_canary(outcome);
   ending.consumers = report_consumers(run_.context);
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
-
   ending.jetstream = read_final_streams(run_, outcome.reason);
 
   // Release the leases first: after the final event no process would release them.

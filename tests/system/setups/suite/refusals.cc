@@ -43,9 +43,10 @@ bool lacks_host_name(const Setup& setup) {
 }
 
 // A client URL does not lead to a port on another host's loopback interface, or to the ports of
-// several containers on one host.
+// several containers on one host. Nor does it name the containers, which `check` must inspect.
 bool needs_platform(const std::string& command, const Setup& setup) {
   if (!uses_selected_context(command, setup)) return false;
+  if (command == "check" && setup.has_containers()) return true;
   return setup.has("platform=systemd") ? setup.has("monitoring=loopback")
                                        : setup.has("platform=compose-host") && setup.servers() > 1;
 }
@@ -70,6 +71,9 @@ std::vector<Refusal> refusals_of(const std::string& command,
        setup.has("auth=accounts") && is_blind,
        {{"--system-user", "sys", "--system-password-file", "sys.password"}}},
       {"http_port|-m 8222", is_blind, {.enables_monitoring = true}},
+      {"--binary",
+       command == "add-temp-node" && setup.has_containers() && setup.has("auth=operator"),
+       {{"--binary", binary_of(setup.new_version())}}},
       // The temporary node runs outside the containers, and reads their private key.
       {"--accept temp-node-files",
        command == "add-temp-node" && setup.has_containers() && !setup.has("tls=off"),

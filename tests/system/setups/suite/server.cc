@@ -138,6 +138,12 @@ void add_security(Settings& settings, const Setup& setup, const Server& server) 
   settings.add("", "}");
 }
 
+// A server dials only one address of "localhost", at random, and does not retry a discovered route.
+std::string route_address(const Setup& setup, const Server& server) {
+  return server.address == "::1" ? host_port(server.address, 6222 + own_offset(setup, server))
+                                 : own_address(setup, server, 6222);
+}
+
 void add_cluster(Settings& settings,
                  const Setup& setup,
                  const std::vector<Server>& servers,
@@ -145,16 +151,17 @@ void add_cluster(Settings& settings,
   settings.add("--cluster nats://{0}",
                "cluster {\n  listen: \"{0}\"",
                host_port(listen_host(setup, server), 6222 + own_offset(setup, server)));
-  if (setup.has("names=set")) settings.add("--cluster_name shop", "  name: shop");
+  // Three 2.9 servers may never agree on a generated cluster name: "Cluster Name Conflict".
+  if (setup.has("names=set") || (setup.has("versions=2.9.10-2.10.27") && setup.has("servers=3")))
+    settings.add("--cluster_name shop", "  name: shop");
   if (setup.has("advertise=on")) {
-    settings.add(
-        "--cluster_advertise {0}", R"(  advertise: "{0}")", own_address(setup, server, 6222));
+    settings.add("--cluster_advertise {0}", R"(  advertise: "{0}")", route_address(setup, server));
   }
   Words routes;
   for (const auto& peer : servers) {
     const bool is_seed = peer.name == servers.front().name && peer.name != server.name;
     if (setup.has("routes=all") || is_seed)
-      routes.push_back("nats://" + own_address(setup, peer, 6222));
+      routes.push_back("nats://" + route_address(setup, peer));
   }
   if (!routes.empty())
     settings.add("--routes " + base::join(routes, ","), "  routes: " + base::Json(routes).dump());
