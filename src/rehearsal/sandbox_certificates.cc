@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "config/config_editor.h"
 #include "net/certificate_authority.h"
+#include "plan/nats_context.h"
 
 #include <map>
 
@@ -57,11 +58,12 @@ Result<void> replace_tls_files(SandboxServer& server, Replacements& replacements
 }
 
 Result<void> replace_tls_files(plan::Auth& auth, Replacements& replacements) {
-  if (!auth.ca.empty()) auth.ca = replacements.authority_file();
+  const auto original = TRY(plan::with_context(auth));
+  if (!original.ca.empty()) auth.ca = replacements.authority_file();
   auth.tls_name.clear();  // every certificate of the sandbox names its host
-  if (auth.cert.empty()) return {};
-  const auto pem = base::read_file(auth.cert);
-  const auto issued = TRY(replacements.replacement(auth.cert, pem ? *pem : "", "natsctl"));
+  if (original.cert.empty()) return {};
+  const auto pem = base::read_file(original.cert);
+  const auto issued = TRY(replacements.replacement(original.cert, pem ? *pem : "", "natsctl"));
   auth.cert = issued.string() + ".pem";
   auth.key = issued.string() + ".key";
   return {};

@@ -140,8 +140,9 @@ void add_security(Settings& settings, const Setup& setup, const Server& server) 
 
 // A server dials only one address of "localhost", at random, and does not retry a discovered route.
 std::string route_address(const Setup& setup, const Server& server) {
-  return server.address == "::1" ? host_port(server.address, 6222 + own_offset(setup, server))
-                                 : own_address(setup, server, 6222);
+  return server.host_name == "localhost"
+             ? host_port(server.address, 6222 + own_offset(setup, server))
+             : own_address(setup, server, 6222);
 }
 
 void add_cluster(Settings& settings,
