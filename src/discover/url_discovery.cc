@@ -235,10 +235,16 @@ std::optional<DiscoveredServer> find_monitoring(
   if (std::ranges::none_of(places, [](auto& place) { return std::get<0>(place) == kMonitorPort; }))
     places.emplace(kMonitorPort, false, "");
 
-  for (const auto& [port, has_tls, path] : places) {
-    auto server = inspect_monitoring(
-        {.monitor = {address.host, port}, .monitor_tls = has_tls, .monitor_path = path}, access);
-    if (server && matches(server->varz)) return *std::move(server);
+  std::vector<std::string> hosts = {address.host};
+  // Monitoring is often bound to loopback, and another user's process does not reveal its ports.
+  if (!address.is_loopback() && net::is_own_host(address.host))
+    hosts.insert(hosts.end(), {"127.0.0.1", "::1"});
+  for (const auto& host : hosts) {
+    for (const auto& [port, has_tls, path] : places) {
+      auto server = inspect_monitoring(
+          {.monitor = {host, port}, .monitor_tls = has_tls, .monitor_path = path}, access);
+      if (server && matches(server->varz)) return *std::move(server);
+    }
   }
   return std::nullopt;
 }
