@@ -266,6 +266,13 @@ void choose_default_cluster(const Command& command, Globals& globals) {
   auto& context = globals.auth.context;
   context = command.uses_selected_context ? plan::selected_nats_context() : "";
   if (context.empty()) return;
+  // The nats CLI would connect to that URL instead, so either choice could be the wrong cluster.
+  if (!base::environment_variable("NATS_URL").empty()) {
+    print_error(
+        "$NATS_URL is set, so the selected context is no default; to use that URL, pass it as the "
+        "cluster");
+    return context.clear();
+  }
   print_error("using the selected nats CLI context '" + context + "'");
   // The commands that natsctl suggests repeat these arguments.
   globals.arguments.insert(globals.arguments.end(), {"--context", context});

@@ -333,6 +333,13 @@ bool PlanSource::is_file() const {
 
 namespace {
 
+// NATS clients take several URLs as one comma-separated list.
+std::vector<std::string> split_urls(const std::vector<std::string>& words) {
+  auto urls = base::split(base::join(words, ","), ',');
+  std::erase(urls, "");
+  return urls;
+}
+
 // Returns what is wrong with the options that say where the servers are, or an empty string.
 std::string find_location_error(const Settings& settings, const PlanSource& source) {
   if (source.locations.empty() && platform::is_empty(source.search) &&
@@ -351,7 +358,7 @@ std::string find_location_error(const Settings& settings, const PlanSource& sour
   if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
     return "--namespace, --kube-context and --kubeconfig require --statefulset";
   // A run's arguments appear in its journal and its summary (I21).
-  if (std::ranges::any_of(source.locations, url_has_credentials)) {
+  if (std::ranges::any_of(split_urls(source.locations), url_has_credentials)) {
     return "a URL must not contain credentials, which other local users could see.\nUse --user "
            "with $NATS_PASSWORD, --system-user with $NATS_SYSTEM_PASSWORD, or $NATS_TOKEN.";
   }
@@ -372,7 +379,7 @@ LoadedPlan discover_servers(const Settings& settings,
 
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   const platform::FactCacheScope cached_facts;
-  auto discovered = discover::discover_cluster({.urls = source.locations,
+  auto discovered = discover::discover_cluster({.urls = split_urls(source.locations),
                                                 .search = source.search,
                                                 .auth = settings.auth,
                                                 .system_auth = settings.system,

@@ -103,8 +103,12 @@ CandidateNames candidate_names(const plan::Node& node,
   if (const auto advertised = config ? config->advertised(config::Listener::clients) : std::nullopt;
       advertised && plan::Address{advertised->host}.has_host_name())
     names.required.push_back(advertised->host);
-  for (const auto& route : config ? config->routes() : std::vector<nats::Url>()) {
-    if (plan::Address{route.host}.has_host_name()) names.optional.push_back(route.host);
+  if (config) {
+    names.optional.push_back(config->address(config::Listener::clients).host);
+    for (const auto& route : config->routes())
+      names.optional.push_back(route.host);
+    std::erase_if(names.optional,
+                  [](const auto& host) { return !plan::Address{host}.has_host_name(); });
   }
   // A Pod has a tunnel, which makes its certificate trustworthy without a further connection.
   if (platform::uses_pod_template(node)) names.optional.clear();

@@ -283,6 +283,8 @@ class ClusterSearch {
       const auto& executor = candidate.installation.executor;
       return !platform::traits_of(executor).uses_images && hosts.contains(executor.host);
     });
+    for (const auto& candidate : needed)
+      unidentified_members_.push_back({candidate.name, "natsctl cannot query it", false, false});
     for (const auto& line : describe_problems(needed))
       errors.keep<void>(Error(ErrorCode::not_found, line));
   }
@@ -756,6 +758,7 @@ class ClusterSearch {
         missing = std::move(source);
     };
     consider(missing_hosts());
+    consider(unidentified_members_);
     consider(missing_at_addresses(unconfirmed_urls_));
     awaited_.is_certain = !names.empty() || !found_.absent.empty() || !missing.empty();
     // A StatefulSet names all its members, and a peer that was not found may be at any route.
@@ -819,8 +822,9 @@ class ClusterSearch {
   Candidates down_;
   std::set<std::string> retired_hosts_;
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member
-  std::vector<plan::Address> unconfirmed_urls_;  // named by the operator, but led to no server
-  Errors unanswered_;                            // of these hosts and URLs
+  std::vector<MissingServer> unidentified_members_;  // named by the operator, and running
+  std::vector<plan::Address> unconfirmed_urls_;      // named by the operator, but led to no server
+  Errors unanswered_;                                // of these hosts and URLs
   std::map<std::string, Error> host_errors_;
   Awaited awaited_;
   FoundServers found_;

@@ -400,7 +400,8 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
   if (!list) {
     const bool is_canceled = list.error().code == ErrorCode::canceled;
     return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
-                 "cannot download the list of releases: " + list.error().what);
+                 "cannot download the list of releases: " + list.error().what +
+                     "; without network access, name the full version");
   }
   auto versions = list->status == 200 ? tags_in(list->body) : std::vector<nats::Version>();
   if (versions.empty())

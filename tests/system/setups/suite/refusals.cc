@@ -43,10 +43,10 @@ bool lacks_host_name(const Setup& setup) {
 }
 
 // A client URL does not lead to a port on another host's loopback interface, or to the ports of
-// several containers on one host. Nor does it name the containers, which `check` must inspect.
+// several containers on one host. Nor does it let `check` inspect hosts or containers.
 bool needs_platform(const std::string& command, const Setup& setup) {
   if (!uses_selected_context(command, setup)) return false;
-  if (command == "check" && setup.has_containers()) return true;
+  if (command == "check" && !setup.has("platform=processes")) return true;
   return setup.has("platform=systemd") ? setup.has("monitoring=loopback")
                                        : setup.has("platform=compose-host") && setup.servers() > 1;
 }
