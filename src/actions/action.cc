@@ -7,12 +7,20 @@
 
 namespace actions {
 
-base::Result<void> Context::blame_change(base::Result<void> result) const {
+StepResult with_evidence(base::Result<void> result, Evidence evidence, const std::string& server) {
   using enum base::ErrorCode;
-  if (result) return result;
+  if (result) return {};
   const auto code = result.error().code;
-  if (code != timeout && code != canceled && code != inconclusive) on_evidence();
-  return result;
+  if (code == timeout || code == canceled || code == inconclusive) return result;
+  return Failure(std::move(result).error(), evidence, server);
+}
+
+StepResult OutsideRun::wait_until_safe_to_stop() {
+  return plan_.is_member(step_.node) ? needs_run() : StepResult();
+}
+
+base::Error OutsideRun::needs_run() const {
+  return {base::ErrorCode::refused, step_.id + " is only possible in a run"};
 }
 
 base::Result<bool> Context::wait_until(const base::Wait& wait,

@@ -57,7 +57,7 @@ class CanaryStep {
   explicit CanaryStep(Context& context)
       : context_(context), observer_(*context.canary), analysis_(observer_.analysis) {}
 
-  Result<void> run() {
+  StepResult run() {
     update();
     if (!analysis_.has_canary()) return {};
     const auto old_servers = analysis_.servers_on(Side::old_server);
@@ -373,7 +373,7 @@ class CanaryStep {
 
   // Records the findings, and fails if they block the run. If no old server remains, stopping would
   // protect nothing, so the run continues and reports the findings in its result.
-  Result<void> conclude() {
+  StepResult conclude() {
     findings::Findings found;
     auto suspicions = open_suspicions();
     const bool has_regression = any_in(SuspicionState::regression, suspicions);
@@ -390,14 +390,19 @@ class CanaryStep {
 
     for (const auto& finding : found)
       base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
-    context_.record_findings(found);
+    context_.run.record_findings(found);
     if (analysis_.servers_on(Side::old_server).empty()) return {};
 
     // If the run continues, test the traffic on canaries again. Otherwise, move it to old servers.
     auto refusal = findings::refusal(found, context_.plan.policy.accept);
     TRY(refusal ? move_traffic(investigated_, Side::canary)
                 : move_traffic(suspicions, Side::old_server));
-    return refusal;
+    if (refusal) return {};
+    // Advisories may show errors that the application never sees, so they do not confirm anything.
+    const auto blocking = findings::blocking(found, context_.plan.policy.accept);
+    const bool is_confirmed = std::ranges::any_of(
+        blocking, [](const auto& finding) { return canary::is_regression(finding.id); });
+    return Failure(refusal.error(), is_confirmed ? Evidence::regression : Evidence::inconclusive);
   }
 
   Context& context_;
@@ -411,7 +416,7 @@ class CanaryStep {
 
 Action analyze_canary() {
   return {.name = playbook::kAnalyzeCanary, .apply = [](Context& context) {
-            return context.canary == nullptr || context.step.is_undo() ? Result<void>()
+            return context.canary == nullptr || context.step.is_undo() ? StepResult()
                                                                        : CanaryStep(context).run();
           }};
 }

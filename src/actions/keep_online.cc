@@ -103,7 +103,7 @@ Result<Failures> record_candidates(Context& context,
 
   TRY(base::check_canceled());
   note_failures(context, kNotOnline, known);
-  TRY(context.record_scaled(context.scaled));
+  TRY(context.run.record_scaled(context.scaled));
   return failures;
 }
 

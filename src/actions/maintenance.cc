@@ -5,6 +5,7 @@
 #include "actions/clients/lame_duck_mode.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/lost_raft_responses.h"
+#include "actions/step_down.h"
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -68,7 +69,7 @@ Result<void> check_exit_status(const std::string& command,
 
 // Removes the temporary node from the host, because `kubectl drain` refuses to evict a Pod without
 // a controller. The run starts the temporary node again afterwards.
-Result<void> clear_machine_of_temp_node(Context& context) {
+StepResult clear_machine_of_temp_node(Context& context) {
   if (!context.temp_node_expected || !context.plan.temp_node) return {};
   const auto facts = TRY(facts_of(context, context.plan.temp_node->node));
   if (facts.machine != context.step.argument(playbook::kHost)) return {};
@@ -86,17 +87,17 @@ Result<void> check_release(Context& context, const plan::Node& node) {
       continue;
     const auto finding = kVersionChanged.at(
         version, fmt::format("The command installed nats-server {} on {}.", version, node.name));
-    context.record_findings({finding});
+    context.run.record_findings({finding});
     return Error(ErrorCode::refused, findings::to_line(finding));
   }
   return {};
 }
 
-Result<void> run_commands(Context& context) {
+StepResult run_commands(Context& context) {
   const auto* node = TRY(require_step_node(context));
   const auto& step = context.step;
   const auto host = step.argument(playbook::kHost);
-  TRY(context.wait_until_safe_to_stop());  // a command may stop the server
+  TRY(context.run.wait_until_safe_to_stop());  // a command may stop the server
   if (const auto command = expand_placeholders(step.argument(playbook::kRunLocal), step);
       !command.empty()) {
     TRY(clear_machine_of_temp_node(context));
@@ -154,44 +155,42 @@ Result<platform::Boot> wait_for_host(Context& context,
 }
 
 // Drains the host's other members, which may have regained leaders and clients since their steps.
-Result<void> drain_colocated_members(Context& context, const plan::Node& node) {
+StepResult drain_colocated_members(Context& context, const plan::Node& node) {
   for (const auto& other : context.plan.nodes) {
     if (other.name == node.name || other.executor.host_name() != node.executor.host_name())
       continue;
     const playbook::Step part{.id = context.step.id, .action = "move-clients", .node = other.name};
     auto node_context = context_for(context, part);
-    TRY(step_down().apply(node_context));
+    TRY(move_leaders_away(node_context));
     TRY(move_clients_away(node_context, other));
   }
   return findings::refusal(
       checks::check_quorum_without_host(context.plan, node, context.poller.fetch()), {});
 }
 
-Result<void> request_reboot(Context& context, const plan::Node& node, const std::string& boot) {
+StepResult request_reboot(Context& context, const plan::Node& node, const std::string& boot) {
   TRY(drain_colocated_members(context, node));
   TRY(adopt(context, node));
   const auto server = verified_server(context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
-  if (!server) TRY(context.wait_until_safe_to_stop());
+  if (!server) TRY(context.run.wait_until_safe_to_stop());
 
   TRY(base::write_file(boot_file(context), boot));
   auto& executor = *context.executors.at(node.name);
   if (!server) return executor.restart({.server = {}, .reboots_host = true});
 
   bool is_confirmed = false;
-  context.wait_until_safe_to_stop = [&, confirm = context.wait_until_safe_to_stop] {
-    auto confirmed = confirm();
+  auto stopped = stop_by_lame_duck_mode(context, node, *server, [&] {
+    auto confirmed = context.run.wait_until_safe_to_stop();
     is_confirmed = static_cast<bool>(confirmed);
     return confirmed;
-  };
-  auto stopped = stop_by_lame_duck_mode(context, node, *server);
-  context.wait_until_safe_to_stop = [] { return Result<void>(); };
+  });
   // The host may go down before natsctl sees the server exit.
-  const bool is_gone = !stopped && is_confirmed && stopped.error().code != ErrorCode::canceled;
-  return is_gone ? Result<void>() : stopped;
+  const bool is_gone = !stopped && is_confirmed && !stopped.failure().is_canceled();
+  return is_gone ? StepResult() : stopped;
 }
 
-Result<void> reboot_member(Context& context) {
+StepResult reboot_member(Context& context) {
   const auto* node = TRY(require_step_node(context));
   auto former = base::read_or_empty(boot_file(context));
   const auto boot =
@@ -202,7 +201,7 @@ Result<void> reboot_member(Context& context) {
     auto part = context.step;
     part.action = restart.name;
     auto node_context = context_for(context, part);
-    return TRY(restart.probe(node_context)) == ActionStatus::yes ? Result<void>()
+    return TRY(restart.probe(node_context)) == ActionStatus::yes ? StepResult()
                                                                  : restart.apply(node_context);
   }
 

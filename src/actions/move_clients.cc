@@ -95,7 +95,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
   return Failures();
 }
 
-Result<void> move_before_restart(Context& context) {
+StepResult move_before_restart(Context& context) {
   const auto* node = TRY(require_step_node(context));
   TRY(adopt(context, *node));
   const auto server = verified_server(context, *node);

@@ -121,7 +121,7 @@ Result<void> wait_until_verified(Context& context) {
     results = evaluate_final_conditions(context, now);
     faults = gates::find_unavailable_peers(
         {context.plan, context.step, now, context.before, context.clock.now()});
-    if (!gates::all_met(results)) context.report_conditions(results);
+    if (!gates::all_met(results)) context.run.report_conditions(results);
     return gates::all_met(results) ||
            std::ranges::any_of(results, &gates::ConditionResult::is_damage);
   };

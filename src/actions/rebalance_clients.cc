@@ -213,7 +213,7 @@ Result<ActionStatus> probe_empty(Context& context) {
   return clients && clients->empty() ? ActionStatus::yes : ActionStatus::no;
 }
 
-Result<void> drain_node(Context& context) {
+StepResult drain_node(Context& context) {
   const auto* node = TRY(require_step_node(context));
   const auto drained = drain_server(context, *node, IfNotMoved::retry);
   if (drained.obstacle) return *drained.obstacle;

@@ -104,13 +104,22 @@ Result<void> install_files(Context& context) {
   return change_files(context, platform::FileOperation::replace, source_of_step(context));
 }
 
+// A failure calls for a revert, because the files must not stay half installed.
+StepResult install_new_files(Context& context) {
+  return with_evidence(install_files(context), Evidence::change_rejected, context.step.node);
+}
+
 // ---- verification
 
+StepResult rejected_by(const plan::Node& node, Result<void> result) {
+  return with_evidence(std::move(result), Evidence::change_rejected, node.name);
+}
+
 // Checks that the new certificate is served. Health checks pass with the old one until it expires.
-Result<void> verify_certificate(Context& context,
-                                const plan::Node& node,
-                                const config::ServerConfig& config,
-                                bool may_have_new_certificate) {
+StepResult verify_certificate(Context& context,
+                              const plan::Node& node,
+                              const config::ServerConfig& config,
+                              bool may_have_new_certificate) {
   const auto tls = config.tls(config::Listener::clients);
   if (!tls || tls->certificates.empty()) return {};
   const auto& file = tls->certificates.front();
@@ -122,27 +131,30 @@ Result<void> verify_certificate(Context& context,
   const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
   const auto actual = TRY(net::served_tls(net::client_address(node), handshake)).certificate;
   if (actual != *expected) {
-    return context.blame_change(Error(
-        ErrorCode::refused,
-        fmt::format("{} uses a certificate that expires on {}, but the one in {} expires on {}",
-                    node.name,
-                    actual.expires_at,
-                    file,
-                    expected->expires_at)));
+    return rejected_by(
+        node,
+        Error(
+            ErrorCode::refused,
+            fmt::format("{} uses a certificate that expires on {}, but the one in {} expires on {}",
+                        node.name,
+                        actual.expires_at,
+                        file,
+                        expected->expires_at)));
   }
 
   if (!context.step.node.empty()) context.add_note("certificate expires on " + actual.expires_at);
   return {};
 }
 
-Result<void> verify_loaded(Context& context, bool may_have_new_certificates) {
+StepResult verify_loaded(Context& context, bool may_have_new_certificates) {
   for (const auto* node : members_of_step(context)) {
     const auto config = TRY(config::read_server_config(*node, source_of_run(context)));
     const auto varz = TRY(wait_for_varz(context, *node));
     if (!config.new_files().empty() ||
         config::has_same_digest({*node, varz, *context.executors.at(node->name)}) == false)
-      return context.blame_change(Error(
-          ErrorCode::refused, node->name + " has not loaded the new " + node->config.string()));
+      return rejected_by(*node,
+                         Error(ErrorCode::refused,
+                               node->name + " has not loaded the new " + node->config.string()));
     TRY(verify_certificate(context, *node, config, may_have_new_certificates));
   }
   return {};
@@ -190,10 +202,10 @@ Result<void> signal_together(Context& context, const std::vector<ReloadObserver>
   return members.size() > 1 ? follow({}) : Result<void>();
 }
 
-Result<void> reload_servers(Context& context, std::vector<ReloadObserver>& observers) {
+StepResult reload_servers(Context& context, std::vector<ReloadObserver>& observers) {
   TRY(signal_together(context, observers));
   for (auto& observer : observers)
-    TRY(context.blame_change(observer.wait_until_applied()));
+    TRY(rejected_by(observer.node(), observer.wait_until_applied()));
   return {};
 }
 
@@ -226,7 +238,7 @@ Result<void> sync_files(Context& context,
   return error;
 }
 
-Result<void> load_new_config(Context& context) {
+StepResult load_new_config(Context& context) {
   std::vector<ReloadObserver> observers;
   bool has_new_certificates = false;
   for (const auto* node : members_of_step(context)) {
@@ -242,19 +254,19 @@ Result<void> load_new_config(Context& context) {
         has_pending_tls_file({*node, varz, *context.executors.at(node->name)}, next);
   }
 
-  // The files must not stay half installed.
-  TRY(context.blame_change(install_files(context)));
+  TRY(install_new_files(context));
   TRY(reload_servers(context, observers));
 
   TRY(verify_loaded(context, has_new_certificates));
-  if (context.step.node.empty()) TRY(context.blame_change(wait_for_mesh(context)));
+  if (context.step.node.empty())
+    TRY(with_evidence(wait_for_mesh(context), Evidence::change_rejected));
   for (const auto& observer : observers)
     TRY(observer.check_clients());
   return {};
 }
 
 // Also reloads a server that seems unchanged, because its first reload may still be in progress.
-Result<void> load_previous_config(Context& context) {
+StepResult load_previous_config(Context& context) {
   TRY(install_files(context));
   std::vector<ReloadObserver> observers;
   for (const auto* node : members_of_step(context)) {
@@ -267,7 +279,7 @@ Result<void> load_previous_config(Context& context) {
   return reload_servers(context, observers);
 }
 
-Result<void> load_config(Context& context) {
+StepResult load_config(Context& context) {
   return context.step.is_undo() ? load_previous_config(context) : load_new_config(context);
 }
 
@@ -282,7 +294,7 @@ Result<void> refuse_if_store_is_converted(const Context& context, const plan::No
                    "might be unable to open the store");
 }
 
-Result<void> restore_previous_config(Context& context) {
+StepResult restore_previous_config(Context& context) {
   const auto* node = TRY(require_step_node(context));
   if (TRY(observe_server(context, *node)) != ServerState::original)
     TRY(refuse_if_store_is_converted(context, *node));
@@ -320,8 +332,7 @@ Action keep_config() {
 }
 
 Action install_config() {
-  return {.name = "install-config",
-          .apply = [](Context& context) { return context.blame_change(install_files(context)); }};
+  return {.name = "install-config", .apply = install_new_files};
 }
 
 Action reload_config() {

@@ -68,7 +68,7 @@ Result<void> scale_consumers_up(Context& context, const Predicate& is_affected) 
   }
   if (keys.empty()) return {};
 
-  TRY(context.record_scaled(context.scaled));
+  TRY(context.run.record_scaled(context.scaled));
   // Ignore per-group failures, because the replica on the lost peer never becomes current.
   TRY(scale_groups(context, keys, kTimeToCopyConsumers));
   return {};

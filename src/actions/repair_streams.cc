@@ -109,7 +109,7 @@ class StreamRebuilder {
     }
     if (moved.empty()) return {};
 
-    TRY(context_.record_scaled(context_.scaled));
+    TRY(context_.run.record_scaled(context_.scaled));
     TRY(require_success(scale_groups(context_, moved, context_.plan.policy.gates.timeout)));
     TRY(lead(moved));
     const auto later = TRY(poll_all_streams(context_));
@@ -145,7 +145,7 @@ class StreamRebuilder {
     for (const auto& key : scaled) {
       if (groups.contains(key)) context_.scaled[key] = intent_for(groups.at(key), 1);
     }
-    TRY(context_.record_scaled(context_.scaled));
+    TRY(context_.run.record_scaled(context_.scaled));
 
     TRY(lead(all));
     TRY(require_success(scale_groups(context_, scaled, context_.plan.policy.gates.timeout)));

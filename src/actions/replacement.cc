@@ -8,6 +8,7 @@
 #include "actions/jetstream/meta_peers.h"
 #include "actions/jetstream/replica_readings.h"
 #include "actions/jetstream/replicas.h"
+#include "actions/step_down.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
@@ -194,7 +195,7 @@ Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   auto node_context = context_for(context, part);
   std::optional<cluster::MetaPeer> peer;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    TRY(step_down().apply(node_context));
+    TRY(move_leaders_away(node_context));
     TRY(Evacuation(context, name).run());  // a new stream may have been placed on it
     peer = cluster::find_follower(context.poller.cached(), name);
     return peer ? Result<void>() : Error(ErrorCode::timeout, "waiting for a new meta leader");
@@ -290,7 +291,7 @@ Result<void> wait_for_removal(Context& context,
   const auto keep_empty = [&]() -> Result<bool> {
     if (TRY(has_begun())) return true;
     auto emptied = move_all_streams(context);
-    if (emptied) emptied = step_down().apply(node_context);
+    if (emptied) emptied = move_leaders_away(node_context);
     if (!emptied && !TRY(has_begun())) return emptied.error();
     return false;
   };
@@ -308,7 +309,7 @@ Result<void> wait_for_removal(Context& context,
   return {};
 }
 
-Result<void> stop_permanently(Context& context, const plan::Node& node) {
+StepResult stop_permanently(Context& context, const plan::Node& node) {
   auto part = context.step;
   part.node = node.name;
   auto node_context = context_for(context, part);
@@ -318,20 +319,20 @@ Result<void> stop_permanently(Context& context, const plan::Node& node) {
   const auto server = verified_server(node_context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
   if (server && !is_in_lame_duck_mode(*server, node)) {
-    TRY(step_down().apply(node_context));
+    TRY(move_leaders_away(node_context));
     TRY(move_clients_away(node_context, node));
     TRY(refuse_if_clients_missing(node_context));
   }
   if (!server) return platform::retire_unit(node);
 
   TRY(adopt(node_context, node));  // so that it can be started again
-  node_context.wait_until_safe_to_stop = [&]() -> Result<void> {
+  const auto confirm = [&]() -> StepResult {
     TRY(move_all_streams(context));
-    TRY(context.wait_until_safe_to_stop());
-    TRY(context.expect_exit(node.name));
+    TRY(context.run.wait_until_safe_to_stop());
+    TRY(context.run.expect_exit(node.name));
     return platform::retire_unit(node);
   };
-  TRY(stop_by_lame_duck_mode(node_context, node, *server));
+  TRY(stop_by_lame_duck_mode(node_context, node, *server, confirm));
   TRY(wait_for_reconnects(node_context));
   return refuse_if_clients_missing(node_context);
 }
@@ -350,7 +351,7 @@ Result<void> check_hosts_no_streams(Context& context, const cluster::MetaPeer& p
                   base::first_few(names, 3)));
 }
 
-Result<void> retire(Context& context) {
+StepResult retire(Context& context) {
   const auto name = playbook::replacement_of(context.step).leaving;
   if (const auto* node = context.plan.find(name)) TRY(stop_permanently(context, *node));
   if (!TRY(wait_for_meta_group(context, name))) return {};
@@ -366,7 +367,7 @@ Result<void> retire(Context& context) {
 // ---- reinstate-server
 
 // Brings the retiring server back, unless it has already been removed from the meta group.
-Result<void> reinstate(Context& context) {
+StepResult reinstate(Context& context) {
   const auto* node = context.plan.find(playbook::replacement_of(context.step).leaving);
   if (node == nullptr || TRY(removal_by_owner(context, *node))) return {};
   auto part = context.step;
@@ -374,7 +375,7 @@ Result<void> reinstate(Context& context) {
   auto node_context = context_for(context, part);
   if (const auto server = TRY(facts_of(node_context, *node)).running) {
     if (!is_in_lame_duck_mode(*server, *node)) return platform::reinstate_unit(*node);
-    TRY(context.expect_exit(node->name));
+    TRY(context.run.expect_exit(node->name));
     TRY(stop_with_escalation(node_context, *node, server->id));
   }
   if (TRY(wait_for_meta_group(context, node->name)) && !find_stopped_peer(context, node->name)) {

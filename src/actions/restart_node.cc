@@ -42,14 +42,14 @@ Result<void> check_started_release(Context& context, const plan::Node& node) {
   return base::Error(base::ErrorCode::refused, std::move(change));
 }
 
-Result<void> restart_gracefully(Context& context, const plan::Node& node) {
+StepResult restart_gracefully(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code != base::ErrorCode::not_found) return server.error();
   if (server) TRY(stop_by_lame_duck_mode(context, node, *server));
   return start_and_wait(context, node);
 }
 
-Result<void> replace_server(Context& context, const plan::Node& node) {
+StepResult replace_server(Context& context, const plan::Node& node) {
   if (TRY(facts_of(context, node)).is_restarting) {
     auto started = start_and_wait(context, node);
     // During a rollback, the restart in progress may still have started the new version.
@@ -60,7 +60,7 @@ Result<void> replace_server(Context& context, const plan::Node& node) {
                                  : restart_gracefully(context, node);
 }
 
-Result<void> restart_member(Context& context) {
+StepResult restart_member(Context& context) {
   const auto* node = TRY(require_step_node(context));
   TRY(replace_server(context, *node));
   TRY(check_started_release(context, *node));
@@ -69,7 +69,7 @@ Result<void> restart_member(Context& context) {
 
 // If natsctl deleted the Pod, `kubectl drain` would then evict its replacement.
 // Source: kubernetes PR 138555.
-Result<void> wait_for_eviction(Context& context) {
+StepResult wait_for_eviction(Context& context) {
   const auto* node = TRY(require_step_node(context));
   const auto is_evicted = [&]() -> Result<bool> {
     return TRY(observe_server(context, *node)) != ServerState::original;
@@ -95,7 +95,7 @@ Result<void> wait_for_eviction(Context& context) {
                          context.temp_node_expected}));
     const bool is_safe = obstacle.text.empty();
     if (std::exchange(was_safe, is_safe) != is_safe)
-      TRY(context.record_eviction_safety(
+      TRY(context.run.record_eviction_safety(
           is_safe,
           node->name +
               (is_safe ? " is safe to evict" : " is no longer safe to evict: " + obstacle.text)));
@@ -104,7 +104,7 @@ Result<void> wait_for_eviction(Context& context) {
 
   const auto facts = TRY(facts_of(context, *node));
   const bool is_draining = facts.is_restarting && facts.running && facts.running->id == server.id;
-  return is_draining ? stop_by_lame_duck_mode(context, *node, server) : Result<void>();
+  return is_draining ? stop_by_lame_duck_mode(context, *node, server) : StepResult();
 }
 
 Lines restart_commands(const Manual& manual, const playbook::Step& step) {

@@ -103,7 +103,7 @@ base::Result<void> stage_on_nodes(Context& context) {
     }
   });
 
-  if (!risks.empty()) context.record_findings(risks);
+  if (!risks.empty()) context.run.record_findings(risks);
   if (errors.empty()) return findings::refusal(risks, context.plan.policy.accept);
   return base::Error(
       context.stop.stop_requested() ? base::ErrorCode::canceled : base::ErrorCode::io,

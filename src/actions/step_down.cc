@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/step_down.h"
+
 #include "actions/action_factories.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/meta_leader.h"
@@ -84,10 +86,12 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
     if (risk && !context.plan.policy.accept.covers(risk->id, group.path()))
       notes.push_back(kNotKeptOnline.at(group.path(), "Offline while " + node + " restarts."));
   }
-  if (!notes.empty()) context.record_findings(notes);
+  if (!notes.empty()) context.run.record_findings(notes);
 }
 
-Result<void> transfer_node_leaders(Context& context) {
+}  // namespace
+
+Result<void> move_leaders_away(Context& context) {
   const auto* node = TRY(require_step_node(context));
   context.poller.refresh(
       cluster::Freshness::health());  // the steps since the gate may have taken long
@@ -103,10 +107,8 @@ Result<void> transfer_node_leaders(Context& context) {
                           }});
 }
 
-}  // namespace
-
 Action step_down() {
-  return {.name = "step-down", .apply = transfer_node_leaders};
+  return {.name = "step-down", .apply = move_leaders_away};
 }
 
 }  // namespace actions

@@ -109,7 +109,7 @@ Result<void> verify_access(Context& context) {
   });
   if (access || access.error().code == ErrorCode::canceled) return access;
 
-  context.record_findings({kTempNodeUnreachable.at(
+  context.run.record_findings({kTempNodeUnreachable.at(
       context.step.node,
       "natsctl has no access to the system account: " + access.error().what + ".",
       "Open the temporary node's client port, or add `system_auth` to the plan.")});
@@ -141,7 +141,7 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
                   address.text()));
 }
 
-Result<void> start_temp_node(Context& context) {
+StepResult start_temp_node(Context& context) {
   const auto* temp = TRY(require_temp_node(context));
   const auto node = with_generated_config(*temp);
   if (TRY(probe_added(context)) == ActionStatus::yes) {
@@ -194,7 +194,7 @@ bool serves_only_natsctl(const Context& context, const plan::Node& node) {
          });
 }
 
-Result<void> drain_and_stop(Context& context, const plan::Node& node) {
+StepResult drain_and_stop(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return server.error();
@@ -208,7 +208,7 @@ Result<void> drain_and_stop(Context& context, const plan::Node& node) {
   return wait_for_reconnects(context);
 }
 
-Result<void> tear_down_temp_node(Context& context) {
+StepResult tear_down_temp_node(Context& context) {
   const auto* temp = TRY(require_temp_node(context));
   const auto node = with_generated_config(*temp);
   TRY(drain_and_stop(context, node));

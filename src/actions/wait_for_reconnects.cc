@@ -8,7 +8,7 @@ namespace actions {
 
 namespace {
 
-base::Result<void> wait_before_next_member(const Context& context) {
+StepResult wait_before_next_member(const Context& context) {
   const auto have_reconnected = wait_for_reconnects(context);
   if (!have_reconnected && have_reconnected.error().code == base::ErrorCode::refused)
     TRY(refuse_if_release_rejects_clients(context));

@@ -160,10 +160,22 @@ void FlowWatch::update_unobserved(const Snapshot& now, base::Time time) {
   last_response_ = newest;
 }
 
+bool FlowWatch::has_missing_stream(const std::string& node) const {
+  return std::ranges::any_of(hosts_before_, [&](const auto& stream) {
+    return stream.second == node && !groups_->contains(stream.first);
+  });
+}
+
 void FlowWatch::update_outages(const Snapshot& now) {
   outages_.is_ongoing = false;
   for (const auto& [node, sample] : now.nodes) {
     const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
+    if (!is_healthy && !last_healthy_.contains(node) &&
+        (indispensable_.contains(node) || has_missing_stream(node)) &&
+        diagnose(now, node).is_out_of_service()) {
+      last_healthy_[node] = {{}, sample.taken, true, outages_.unobserved};
+      outages_.began_earlier = true;
+    }
     if (const auto at = last_healthy_.find(node);
         at != last_healthy_.end() && at->second.is_indispensable) {
       const auto& last = at->second;
@@ -176,6 +188,16 @@ void FlowWatch::update_outages(const Snapshot& now) {
     if (is_healthy)
       last_healthy_[node] = {
           sample.varz->server_id, sample.taken, indispensable_.contains(node), outages_.unobserved};
+  }
+}
+
+void FlowWatch::remember_streams(const Baseline& before) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [node, baseline] : before) {
+    if (!baseline.jetstream) continue;
+    for (const auto& [key, stream] : baseline.jetstream->streams) {
+      if (stream.storage != Storage::replicated) hosts_before_[key] = stream.leader;
+    }
   }
 }
 

@@ -68,7 +68,8 @@ struct Outages {
   // been so far. This is an upper bound: it starts at the server's last passed health check. It
   // excludes `unobserved`.
   base::nanoseconds longest{};
-  bool is_ongoing = false;  // such a server is still out of service
+  bool is_ongoing = false;     // such a server is still out of service
+  bool began_earlier = false;  // one was already out of service in its first sample
   // The longest time for which a replicated stream had no leader, if that exceeded a normal election.
   base::nanoseconds longest_leaderless{};
   std::string leaderless_stream = {};
@@ -83,6 +84,9 @@ class FlowWatch {
   // can be attributed to that step.
   void begin_step(const std::string& id);
   void end_step(base::Time time);
+
+  // Takes note of the streams that no server reports if their only one is down from the start.
+  void remember_streams(const Baseline& before);
 
   // Processes a snapshot; call it after every poll. Returns a message for each stall that began or
   // ended.
@@ -136,6 +140,7 @@ class FlowWatch {
   };
 
   void update_unobserved(const Snapshot& now, base::Time time);
+  bool has_missing_stream(const std::string& node) const;
   void update_outages(const Snapshot& now);
   void update(Flow& flow, const RaftGroupView& group) const;
   void note_silence(Flow& flow, base::Time time) const;
@@ -151,6 +156,7 @@ class FlowWatch {
   std::set<std::string> in_doubt_;
   ConsumerDelays delays_;
   std::set<std::string> indispensable_;                // nodes, according to groups_
+  std::map<std::string, std::string> hosts_before_;    // of the streams with one replica, by key
   std::map<std::string, HealthySample> last_healthy_;  // by node
   Outages outages_;
   std::optional<base::Time> last_response_;  // from any server

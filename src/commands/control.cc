@@ -39,6 +39,13 @@ base::Result<std::string> find_run(const run::RunStore& store, const std::string
   return store.find(state.paused_run->run);
 }
 
+int fail_to_read(const Settings& settings, const base::Error& error) {
+  const bool has_other_format = error.code == base::ErrorCode::refused;
+  return output::fail(settings.output,
+                      has_other_format ? run::Reason::usage_error : run::Reason::journal_failed,
+                      error.what);
+}
+
 // Sends a control request to the natsctl process that executes the run.
 int send_and_confirm(const run::RunStore& store,
                      const run::RunState& state,
@@ -156,8 +163,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
-  if (!events)
-    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
+  if (!events) return fail_to_read(settings, events.error());
   const auto state = run::fold(*events);
 
   if (events->empty()) {
@@ -205,8 +211,7 @@ int send_or_execute(const Settings& settings,
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
-  if (!events)
-    return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
+  if (!events) return fail_to_read(settings, events.error());
   const auto state = run::fold(*events);
 
   const bool is_running = store.is_active(*run);

@@ -273,12 +273,6 @@ std::vector<actions::Action> actions_for(const RunOptions& options) {
   return actions;
 }
 
-run::WaitAtGate make_gate_callback(gates::GateWaiter& waiter) {
-  return [&waiter](const gates::GateRequest& request) {
-    return waiter.wait(request).status(*request.step.gate);
-  };
-}
-
 auto make_node_observer(Session& session) {
   return [&session](const run::RunState& state, const std::string& node) {
     return run::observe_node(session.plan, state, node, {session.executors, *session.poller});
@@ -365,14 +359,15 @@ RunSummary run_steps(Session& session,
       [&](base::Time time) { return session.poller->cached_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);
-  run::RunnerContext context{.plan = session.plan,
-                             .actions = actions,
-                             .executors = session.executors,
-                             .lease_executors = lease_executors,
-                             .poller = *session.poller,
-                             .clock = *session.clock,
-                             .wait_at_gate = make_gate_callback(waiter),
-                             .observe = make_node_observer(session)};
+  run::RunnerContext context{
+      .plan = session.plan,
+      .actions = actions,
+      .executors = session.executors,
+      .lease_executors = lease_executors,
+      .poller = *session.poller,
+      .clock = *session.clock,
+      .wait_at_gate = [&](const auto& request) { return waiter.wait(request); },
+      .observe = make_node_observer(session)};
 
   auto runner_settings = runner_options(session, active_run, stops, traffic, options);
   if (probe->is_missing)

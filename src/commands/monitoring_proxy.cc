@@ -19,15 +19,18 @@ base::Result<void> apply_to_temp_node(Session& session, const std::string& actio
   playbook::Step step{.id = action, .action = action, .node = session.plan.temp_node->node.name};
   playbook::make_access_only(step);
   const cluster::Baseline before;
+  actions::OutsideRun run(session.plan, step);
   actions::Context context{.plan = session.plan,
                            .step = step,
                            .before = before,
                            .executors = session.executors,
                            .poller = *session.poller,
                            .clock = *session.clock,
+                           .run = run,
                            .stop = base::wait_context().stop,
                            .run_id = {}};
-  return actions::find_action(action)->apply(context);
+  const auto applied = actions::find_action(action)->apply(context);
+  return applied ? base::Result<void>() : applied.failure().error;
 }
 
 base::Result<void> remove_monitoring_proxy(Session& session) {

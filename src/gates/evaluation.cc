@@ -71,8 +71,18 @@ std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const s
   return nodes;
 }
 
+namespace {
+
+// The gate of a restart, or of the revert of a reload, must not fail because of a peer (I38).
+bool judges_own_server(const playbook::Step& step) {
+  return step.type().restarts_member() || (step.is_undo() && !step.node.empty() &&
+                                           step.type().effect == playbook::Effect::reloads_config);
+}
+
+}  // namespace
+
 bool is_ignored_node(const GateContext& context, const std::string& node) {
-  if (!context.step.type().restarts_member() || node == context.step.node) return false;
+  if (!judges_own_server(context.step) || node == context.step.node) return false;
   return !fresh_sample(context, node) || cluster::diagnose(context.now, node).is_unavailable();
 }
 
@@ -87,7 +97,7 @@ std::vector<cluster::Diagnosis> find_unavailable_peers(const GateContext& contex
 }
 
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other) {
-  if (!context.step.type().restarts_member()) return true;
+  if (!judges_own_server(context.step)) return true;
   const auto& started = context.step.node;
   return (one == started || other == started) && !is_ignored_node(context, one) &&
          !is_ignored_node(context, other);

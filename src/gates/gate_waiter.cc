@@ -84,8 +84,7 @@ std::string GateResult::sentence(const playbook::Gate& gate) const {
 base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   using base::ErrorCode;
   if (end == End::passed) return {};
-  const auto at_timeout = blames_change ? ErrorCode::refused : ErrorCode::timeout;
-  const auto code = end == End::timed_out ? at_timeout
+  const auto code = end == End::timed_out ? ErrorCode::timeout
                     : end == End::failed  ? ErrorCode::io
                                           : ErrorCode::canceled;
   // Accepting a symptom would turn off a check, and leave the fault in place.

@@ -59,8 +59,8 @@ struct GateResult {
   // Describes the outcome, e.g. "timed out after 2m: B: routes to A, expected routes to A, C".
   std::string sentence(const playbook::Gate& gate) const;
 
-  // Returns success if the gate passed, ErrorCode::io if it can no longer pass, ErrorCode::refused
-  // if it timed out and `blames_change`, and otherwise ErrorCode::timeout or ErrorCode::canceled.
+  // Returns success if the gate passed, ErrorCode::io if it can no longer pass, and otherwise
+  // ErrorCode::timeout or ErrorCode::canceled.
   base::Result<void> status(const playbook::Gate& gate) const;
 };
 

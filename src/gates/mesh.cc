@@ -58,6 +58,8 @@ void check_routes(ConditionResults& results,
   }
 
   results.add(node.name, missing.empty(), text, expected_text);
+  // If some routes work, the cause may as well be the network or the other end.
+  if (!missing.empty() && connected.empty()) results.blame_change();
 }
 
 // A healthy server briefly reports a stream or consumer as "not current" when an application creates
@@ -233,9 +235,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> mesh_conditions() {
-  return {blaming_change({"full-mesh",
-                          "every server has a route to every other server in its cluster",
-                          full_mesh}),
+  return {{"full-mesh", "every server has a route to every other server in its cluster", full_mesh},
           {"healthz-ok", "/healthz returns ok", healthz_ok},
           {"healthz-ok-or-catching-up",
            "/healthz returns ok, or reports that JetStream is recovering or not current",

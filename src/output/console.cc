@@ -127,7 +127,11 @@ int fail_if_interrupted(Output format) {
 }
 
 std::string with_reason(const std::string& text, run::Reason reason) {
-  return text + " [" + std::string(id_of(reason)) + "]";
+  // A command on the last line must remain fit for copying.
+  const auto last = text.rfind('\n');
+  const bool ends_with_command = last != std::string::npos && text.rfind("\n  natsctl ") == last;
+  return std::string(text).insert(ends_with_command ? last : text.size(),
+                                  " [" + std::string(id_of(reason)) + "]");
 }
 
 }  // namespace output

@@ -180,6 +180,8 @@ std::string summary_text(const ProgressState& progress,
   };
   const auto add_outages = [&] {
     add(describe_outage(ending.longest_outage, ending.is_outage_ongoing));
+    if (ending.outage_began_earlier)
+      add("Some were already offline before this command, for an unknown time");
     if (!ending.leaderless_stream.empty())
       add(fmt::format("Stream {} had no leader for at least {}",
                       ending.leaderless_stream,

@@ -11,7 +11,7 @@ std::string describe(const ServerExit& exit) {
     case ExitCause::crash:
       return "crashed" + status;
     case ExitCause::shutdown:
-      return "was shut down outside of natsctl";
+      return "was shut down";
     case ExitCause::eviction:
       return "was evicted or deleted";
     case ExitCause::host_reboot:

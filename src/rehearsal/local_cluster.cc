@@ -34,22 +34,30 @@ constexpr base::nanoseconds kJoinTimeout = std::chrono::seconds(15);  // an elec
 struct LocalContext {
   playbook::Step step;
   cluster::Baseline before;
+  actions::OutsideRun run;
   actions::Context context;
   base::ProgressScope progress;
 
   LocalContext(LocalCluster& cluster, const std::string& node)
       : step{.id = node + "/local", .action = {}, .node = node, .args = {}, .gate = {}},
+        run(cluster.plan, step),
         context{.plan = cluster.plan,
                 .step = step,
                 .before = before,
                 .executors = cluster.executors,
                 .poller = cluster.poller,
                 .clock = cluster.clock,
+                .run = run,
                 .stop = cluster.stop,
                 .run_id = {},
                 .temp_node_expected = false},
         progress(base::without_repeats(cluster.report_progress)) {}
 };
+
+// No failure policy applies to a sandbox.
+Result<void> without_evidence(const actions::StepResult& result) {
+  return result ? Result<void>() : result.failure().error;
+}
 
 Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {
   LocalContext local(cluster, node.name);
@@ -64,7 +72,7 @@ Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {
   const auto& release = own == cluster.releases.end() ? cluster.plan.release_of(node) : own->second;
   TRY(release::stage(*executor, release, node));
   TRY(executor->activate(release.version));
-  return actions::start_and_wait(local.context, node);
+  return without_evidence(actions::start_and_wait(local.context, node));
 }
 
 // Returns whether the server knows the leader of JetStream's meta group and is one of its current
@@ -151,7 +159,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
     cluster.report_progress(fmt::format("{}; restarting it", result.failure));
     LocalContext local(cluster, isolated->name);
     local.before[isolated->name] = cluster::node_baseline(isolated->name, cluster.poller.fetch());
-    TRY(actions::restart_at_once(local.context, *isolated));
+    TRY(without_evidence(actions::restart_at_once(local.context, *isolated)));
   }
 }
 

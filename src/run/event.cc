@@ -17,9 +17,17 @@ namespace {
 
 using base::Json;
 
-// In the order of platform::ExitCause.
-constexpr std::array<std::string_view, 5> kExitCauses = {
-    "unknown", "crash", "shutdown", "eviction", "host-reboot"};
+constexpr auto names_of(platform::ExitCause) {
+  return std::to_array<std::string_view>(
+      {"unknown", "crash", "shutdown", "eviction", "host-reboot"});
+}
+
+using run::names_of;
+
+template <class Enum>
+concept NamedEnum = requires(Enum value) {
+  names_of(value);
+};
 
 // map_fields() names each field of a struct once, for JsonWriter and for JsonReader.
 
@@ -143,6 +151,14 @@ void map_fields(StepFinished& data, auto&& field) {
   field("verdict", data.verdict);
 }
 
+void map_fields(StepFailed& data, auto&& field) {
+  field("evidence", data.evidence);
+  field("server", data.server);
+  field("progress", data.progress);
+  field("risks", data.risks);
+  field("response", data.response);
+}
+
 void map_fields(RecoveryStarted& data, auto&& field) {
   field("is_serving", data.is_serving);
 }
@@ -195,10 +211,12 @@ void map_fields(Ending& data, auto&& field) {
   field("consumers", data.consumers);
   field("longest_outage", data.longest_outage);
   field("outage_ongoing", data.is_outage_ongoing);
+  field("outage_began_earlier", data.outage_began_earlier);
   field("longest_leaderless", data.longest_leaderless);
   field("leaderless_stream", data.leaderless_stream);
   field("unobserved", data.unobserved);
   field("rollback_blocked", data.is_rollback_blocked);
+  field("rollback_needs_repair", data.rollback_needs_repair);
   field("rollback_risks", data.rollback_risks);
   field("canary", data.canary);
 }
@@ -226,8 +244,9 @@ struct JsonWriter {
 
   static Json write(Approve value) { return name_of(value); }
 
-  static Json write(platform::ExitCause value) {
-    return kExitCauses.at(static_cast<std::size_t>(value));
+  template <NamedEnum Enum>
+  static Json write(const Enum& value) {
+    return names_of(value).at(static_cast<std::size_t>(value));
   }
 
   static Json write(const base::ProcessId& value) {
@@ -323,10 +342,14 @@ struct JsonReader {
     value = parse_approve(json.text()).value_or(Approve::never);
   }
 
-  static void read(const Json& json, platform::ExitCause& value) {
-    const auto* name = std::ranges::find(kExitCauses, json.text());
-    if (name != kExitCauses.end())
-      value = static_cast<platform::ExitCause>(name - kExitCauses.begin());
+  template <NamedEnum Enum>
+  void read(const Json& json, Enum& value) {
+    const auto names = names_of(value);
+    const auto* name = std::ranges::find(names, json.text());
+    if (name == names.end())
+      error = fmt::format("unknown value '{}'", json.text());
+    else
+      value = static_cast<Enum>(name - names.begin());
   }
 
   static void read(const Json& json, base::ProcessId& value) {
@@ -422,6 +445,7 @@ std::string describe_exit(const std::string& node, const ServerExited& exited) {
   using enum platform::ExitCause;
   auto text = node + " " + describe(exited.exit);
   const auto cause = exited.exit.cause;
+  if (cause == shutdown) return text + " outside of this run";
   if (cause != crash && cause != unknown) return text;
   if (!exited.server.version.empty()) text += " on " + exited.server.version;
   return cause == unknown ? text + " for an unknown reason" : text;

@@ -13,6 +13,7 @@
 #include "playbook/step.h"
 #include "probe/message_ledger.h"
 #include "run/exit_code.h"
+#include "run/failure_policy.h"
 #include "run/run_record.h"
 
 #include <cstdint>
@@ -195,8 +196,15 @@ struct StepFinished {
   std::optional<actions::ReconnectVerdict> verdict = {};  // set only for drill steps
 };
 
+// Records an actions::Failure, whose message is Event::text, and the response that follows. Synced
+// before that response is carried out. A step that is going to be repeated has not failed.
 struct StepFailed {
   static constexpr std::string_view kName = "step_failed";
+  Evidence evidence = Evidence::none;
+  std::string server = {};
+  Progress progress = Progress::incomplete;
+  std::vector<std::string> risks = {};
+  Response response = Response::pause;
 };
 
 struct RecoveryStarted {
@@ -272,16 +280,17 @@ struct Ending {
   std::vector<std::string> risks = {};       // risks that must be accepted to continue
   std::vector<std::string> follow_ups = {};  // manual follow-up tasks, one sentence each
   std::vector<std::string> impact = {};      // describes the impact on applications
-  // The servers that are unavailable or have crashed with the change. If there are none, the server of
-  // the failed step, unless a link between servers explains the failure.
+  // The servers that are unavailable, or that there is evidence about.
   std::vector<std::string> faulty_servers = {};
   ConsumerReport consumers = {};
-  base::milliseconds longest_outage{};  // this and the next four: see cluster::Outages
+  base::milliseconds longest_outage{};  // this and the next five: see cluster::Outages
   bool is_outage_ongoing = false;
+  bool outage_began_earlier = false;
   base::milliseconds longest_leaderless{};
   std::string leaderless_stream = {};
   base::milliseconds unobserved{};
   bool is_rollback_blocked = false;
+  bool rollback_needs_repair = false;  // a rollback would wait for a fault that it cannot end
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
   std::vector<std::string> canary = {};          // the result of canary analysis, one line each
 };

@@ -149,13 +149,13 @@ Result<void> Execution::guard_effect(const Step& step) {
 }
 
 // A restart that may have begun is completed, so that no server is left down (I7).
-Result<void> Execution::check_no_crash(const Step& step) {
+StepResult Execution::check_no_crash(const Step& step) {
   TRY(exits.update(context.poller.cached()));
   const auto effect = step.type().effect;
   const bool completes_restart =
       state().phase_of(step.node) >= NodePhase::restarting &&
       (effect == playbook::Effect::selects_release || effect == playbook::Effect::restarts_server);
-  return step.is_undo() || completes_restart ? Result<void>() : exits.check_no_crash();
+  return step.is_undo() || completes_restart ? StepResult() : exits.check_no_crash();
 }
 
 // Returns the error if no member's host is reachable, or an empty string otherwise.
@@ -314,25 +314,24 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
   return was_offline || (tunnels.failure.empty() && tunnels.interruptions != interruptions);
 }
 
-Result<void> Execution::run_with_retries(const Step& step,
-                                         const std::stop_token& stop,
-                                         const Work& work) {
+StepResult Execution::run_with_retries(const Step& step,
+                                       const std::stop_token& stop,
+                                       const Work& work) {
   for (int attempt = 1;; ++attempt) {
-    steps.begin_attempt();
     TRY(check_no_crash(step));
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
 
     // If a restart may be in progress, continue even if the temporary node is not ready or fails.
     const bool is_restarting = state().phase_of(step.node) == NodePhase::restarting;
-    Result<void> done;
+    StepResult done;
     if (const auto* lost = find_lost_temp_node(step)) {
       auto add = *lost;
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
       // The temporary Pod may have been removed to make room for a member. `step` has not failed.
-      if (!done && done.error().code == ErrorCode::refused && done.error().risks.empty() &&
-          platform::uses_pod_template(context.plan))
-        done = Error(ErrorCode::inconclusive, done.error().what);
+      if (!done && done.failure().error.code == ErrorCode::refused &&
+          done.failure().error.risks.empty() && platform::uses_pod_template(context.plan))
+        done.failure().progress = Progress::pending;
     }
 
     observe_canary(step);
@@ -358,9 +357,9 @@ Result<void> Execution::run_with_retries(const Step& step,
   }
 }
 
-Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
+StepResult Execution::execute(const Step& step, const std::stop_token& stop) {
   if (context.consumer_recovery != nullptr) context.consumer_recovery->begin_step();
-  return run_with_retries(step, stop, [&](const std::stop_token& token) -> Result<void> {
+  return run_with_retries(step, stop, [&](const std::stop_token& token) -> StepResult {
     const bool may_follow_other_run =
         state().predecessor || playbook::operation_of(state().steps).restarts_faulty_server;
     if (!leases.is_held() && (step.type().needs_leases() || may_follow_other_run))
@@ -382,9 +381,23 @@ Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
   });
 }
 
-Result<void> Execution::record_failure(const Step& step, const Error& failure) {
+Result<void> Execution::try_to_execute(const Step& step) {
+  const auto done = execute(step, options.immediate);
+  if (done) return {};
+  if (done.failure().is_canceled()) return done.failure().error;
+  return record_failure(step, done.failure(), Response::proceed);
+}
+
+Result<void> Execution::record_failure(const Step& step,
+                                       const Failure& failure,
+                                       Response response) {
+  const StepFailed failed{.evidence = failure.evidence,
+                          .server = failure.server,
+                          .progress = failure.progress,
+                          .risks = failure.error.risks,
+                          .response = response};
   return recorder.record(
-      {.step = step.id, .node = step.node, .text = failure.what, .data = StepFailed{}});
+      {.step = step.id, .node = step.node, .text = failure.error.what, .data = failed});
 }
 
 Result<void> Execution::record_acceptances() {

@@ -29,6 +29,8 @@ struct Outcome {
   bool is_final = false;                // false: the run can be resumed
   bool is_recorded = true;              // false: the run keeps its previous result
   std::vector<std::string> risks = {};  // risks that must be accepted to continue
+  std::optional<Failure> failure = {};  // of the step that stopped the run
+  std::string kept_for_quorum = {};     // a failed server that could not be reverted
 
   static Outcome paused(Reason why, std::string message) {
     return {why, std::move(message), false};
@@ -41,6 +43,11 @@ struct Outcome {
   Outcome unless_accepted(std::vector<std::string> entries) && {
     risks = std::move(entries);
     return std::move(*this);
+  }
+
+  Outcome after(const Failure& cause) && {
+    failure = cause;
+    return std::move(*this).unless_accepted(cause.error.risks);
   }
 };
 
@@ -56,7 +63,7 @@ struct Execution {
 
   const RunState& state() const { return recorder.state(); }
 
-  using Work = std::function<base::Result<void>(const std::stop_token&)>;
+  using Work = std::function<StepResult(const std::stop_token&)>;
 
   // Runs `work` for the step, and retries it after a disruption that is unrelated to the health of
   // the cluster members:
@@ -66,13 +73,17 @@ struct Execution {
   // - A mirror or source lost its consumer during a read-only step. The stream leader is moved.
   // The work is canceled as soon as a disruption is detected or the run loses its lease. Fails if a
   // changed server has crashed, unless the step reverts a server or completes a restart (I37).
-  base::Result<void> run_with_retries(const playbook::Step& step,
-                                      const std::stop_token& stop,
-                                      const Work& work);
+  StepResult run_with_retries(const playbook::Step& step,
+                              const std::stop_token& stop,
+                              const Work& work);
 
   // Executes the step, retrying it after disruptions such as a network outage (see
   // run_with_retries()).
-  base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
+  StepResult execute(const playbook::Step& step, const std::stop_token& stop);
+
+  // Executes a step that an abort or rollback can do without. Journals its failure, and fails only with
+  // journal errors or ErrorCode::canceled.
+  base::Result<void> try_to_execute(const playbook::Step& step);
 
   // Waits a few seconds for consumers disrupted by recent steps to resume.
   base::Result<void> wait_for_consumers(const playbook::Step& step, const std::stop_token& stop);
@@ -87,7 +98,9 @@ struct Execution {
   // not be updated.
   base::Result<std::vector<std::string>> release_lease(const Outcome& outcome);
 
-  base::Result<void> record_failure(const playbook::Step& step, const base::Error& failure);
+  base::Result<void> record_failure(const playbook::Step& step,
+                                    const Failure& failure,
+                                    Response response);
 
   // Writes the risks that the operator has accepted to the journal, skipping any already recorded.
   base::Result<void> record_acceptances();
@@ -136,13 +149,12 @@ struct Execution {
   // The number of RunState::exits from which the cluster has recovered. Later ones may explain a
   // failure.
   std::size_t handled_exits = recorder.state().exits.size();
-  std::string kept_for_quorum;  // a failed server that could not be reverted
 
  private:
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
   void observe_canary(const playbook::Step& step);
-  base::Result<void> check_no_crash(const playbook::Step& step);
+  StepResult check_no_crash(const playbook::Step& step);
   std::string find_outage();
   bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;

@@ -62,10 +62,6 @@ bool has_change(const RunState& state, const std::string& node, const ServerProc
 
 }  // namespace
 
-bool is_crash(const base::Error& error) {
-  return !error.risks.empty() && findings::id_of(error.risks.front()) == kServerCrashed.id;
-}
-
 Result<void> ExitWatch::update(const cluster::Snapshot& now) {
   return update(now, Silent::with_closed_port);
 }
@@ -91,17 +87,25 @@ Result<void> ExitWatch::update(const cluster::Snapshot& now, Silent asked) {
       recorded = record_exit(node.name, {server, exit, was_changed});
       if (!recorded) break;
     }
-    if (sample->varz) unwatched.push_back(&node);
+    if (sample->varz && !is_from_other_server(*sample)) unwatched.push_back(&node);
   }
   if (recorded) recorded = record_processes(unwatched, now);
   is_updating_ = false;
   return recorded;
 }
 
+// A monitoring address can lead to the wrong server, for example through a load balancer.
+bool ExitWatch::is_from_other_server(const cluster::Sample& sample) const {
+  return sample.varz && std::ranges::any_of(recorder_.state().servers, [&](const auto& known) {
+           return known.first != sample.node && known.second.server_id == sample.varz->server_id;
+         });
+}
+
 bool ExitWatch::has_exited(const ServerProcess& server,
                            const cluster::Sample& sample,
                            Silent asked) {
-  if (sample.varz) return sample.varz->server_id != server.server_id;
+  if (sample.varz && !is_from_other_server(sample))
+    return sample.varz->server_id != server.server_id;
   if (!is_known(server.process)) return sample.refused;
   const auto& node = sample.node;
   const auto time = context_.clock.now();
@@ -204,7 +208,7 @@ Result<platform::ServerExit> ExitWatch::record_exit_of_started(const std::string
   return exit;
 }
 
-Result<void> ExitWatch::check_no_crash() const {
+actions::StepResult ExitWatch::check_no_crash() const {
   const auto& state = recorder_.state();
   for (const auto& node : state.crashed) {
     if (state.request || state.crashed_before_pause.contains(node) ||
@@ -214,7 +218,7 @@ Result<void> ExitWatch::check_no_crash() const {
         base::ErrorCode::refused,
         describe_exit(node, *state.last_exit_of(node)) + ", so natsctl changes no further server");
     error.risks = {findings::entry_for(kServerCrashed.at(node, {}))};
-    return error;
+    return actions::Failure(error, Evidence::crashed, node);
   }
   return {};
 }

@@ -15,9 +15,6 @@ namespace run {
 // The risk of continuing after a changed server has crashed. Its subject is that server.
 extern const findings::Kind kServerCrashed;
 
-// Returns whether the error comes from ExitWatch::check_no_crash().
-bool is_crash(const base::Error& error);
-
 // Notices and journals every exit of a member that natsctl did not cause (invariant I37).
 //
 // The journal holds the process that each member is expected to run. That process has exited if the
@@ -51,13 +48,15 @@ class ExitWatch {
                                                             const base::ProcessId& process,
                                                             bool is_changed);
 
-  // Returns an error if a changed server has crashed, and the operator has not decided to continue.
-  base::Result<void> check_no_crash() const;
+  // Fails with Evidence::crashed if a changed server has crashed, and the operator has not decided to
+  // continue.
+  actions::StepResult check_no_crash() const;
 
  private:
   enum class Silent { with_closed_port, all };
 
   base::Result<void> update(const cluster::Snapshot& now, Silent asked);
+  bool is_from_other_server(const cluster::Sample& sample) const;
   bool has_exited(const ServerProcess& server, const cluster::Sample& sample, Silent asked);
   platform::ServerExit find_exit(const std::string& node, const base::ProcessId& process);
   base::Result<void> record_exit(const std::string& node, const ServerExited& exited);

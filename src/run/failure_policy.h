@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/failure.h"
+#include "run/node_phase.h"
+
+#include <array>
+#include <optional>
 #include <string>
+#include <string_view>
 
 // Decides how a run responds to a failed step (invariants I35 and I38). Restarting a server on its
 // old version is itself a risk, so it takes evidence against the change on that very server. Slowness,
@@ -10,17 +16,8 @@
 // shows the same table. No I/O.
 namespace run {
 
-enum class Evidence {
-  none,                 // a timeout, or an error that says nothing about the change
-  disturbed,            // a server was recovering, restarting or cut off during the step
-  exited,               // the step's server has exited with the change
-  change_rejected,      // the server or its platform refused to start or to load the config
-  failed_health_check,  // see gates::GateResult::blames_change
-  cannot_rejoin,        // see gates::Lag::cannot_rejoin()
-  crashed,              // a server has crashed after its change was complete
-  inconclusive,         // applications fail, but canary analysis cannot tell why
-  regression,           // confirmed by canary analysis
-};
+using actions::Evidence;
+using actions::Progress;
 
 // Whether stopping a server could interrupt the recovery of its JetStream store.
 enum class StoreState {
@@ -43,15 +40,28 @@ struct Incident {
   // By policy.on_failure, or by an abort for the node in progress.
   bool is_rollback_requested = false;
   bool is_rollback_safe = false;  // determined only for `cannot_rejoin` and `regression`
-  bool can_roll_back = true;      // false if a rollback would undo nothing, or add to the impact
+  bool can_roll_back = true;      // false if a rollback would undo nothing
   StepState step = StepState::revertible;
-  bool has_faulty_peer = false;       // of the step's server, apart from those that have crashed
+  Progress progress = Progress::incomplete;
+  std::optional<NodePhase> phase = {};  // of the step's server, if that is a member
+  // A peer of the step's server is unavailable without having crashed, or lacks a route.
+  bool has_faulty_peer = false;
   bool is_needed_for_quorum = false;  // the step's server; determined only before a revert
+  bool is_evidence_stored = false;    // by a natsctl that was killed, so it may be outdated
+  bool is_aborting = false;
+  bool is_starting = false;  // natsctl has only stopped waiting for a server to start
+
+  // A step is repeated if it was disturbed, and nothing else here forbids that.
+  bool is_disturbed = false;  // a server was recovering, restarting or cut off during the step
+  bool has_waited = false;    // see actions::Failure
+  bool is_repeatable = true;  // false for a command, the preflight checks, and a second attempt
+  bool is_connection_lost = false;
 };
 
-// After all responses but the first, the run stops.
+// After all responses but `wait` and `proceed`, the run stops, unless it is being aborted.
 enum class Response {
   wait,       // until the cluster is healthy, and then repeat the step
+  proceed,    // with the abort or rollback, and leave the step as it is
   pause,      // leave everything as it is
   back_out,   // undo the incomplete change of the step's server, but stop no running server
   revert,     // restore the previous version or config of the step's server
@@ -60,6 +70,28 @@ enum class Response {
 };
 
 Response response_to(const Incident& incident);
+
+// The names in the log and the journal, in the order of the enumerators.
+constexpr auto names_of(Response) {
+  return std::to_array<std::string_view>(
+      {"wait", "proceed", "pause", "back-out", "revert", "roll-back", "abort"});
+}
+
+constexpr auto names_of(Evidence) {
+  return std::to_array<std::string_view>({"none",
+                                          "exited",
+                                          "change-rejected",
+                                          "failed-health-check",
+                                          "cannot-rejoin",
+                                          "crashed",
+                                          "clients-missing",
+                                          "inconclusive",
+                                          "regression"});
+}
+
+constexpr auto names_of(Progress) {
+  return std::to_array<std::string_view>({"incomplete", "pending", "start-failed", "applied"});
+}
 
 // Describes the incident and the response for the log.
 std::string describe_decision(const Incident& incident);

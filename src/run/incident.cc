@@ -5,9 +5,7 @@
 #include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
-#include "canary/analysis.h"
-#include "clients/auth_callout.h"
-#include "clients/expected_clients.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
@@ -108,30 +106,61 @@ bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faul
   });
 }
 
-StepState find_step_state(const Execution& run, const Step& step, const base::Error& failure) {
-  const auto& state = run.state();
+// A revert would not mend a route, and its own gate would fail as well.
+bool has_missing_route(const plan::Plan& plan, const cluster::Snapshot& now) {
+  return std::ranges::any_of(cluster::diagnose_cluster(plan, now), [](const auto& problem) {
+    return problem.health == cluster::Health::no_route ||
+           problem.health == cluster::Health::connecting;
+  });
+}
+
+StepState find_step_state(const RunState& state, const Step& step, const Failure& failure) {
   const auto& type = step.type();
   const bool has_changes = changed_the_cluster(state);
-  if (!find_lost_tunnel(run, step).empty()) return StepState::not_revertible;
   if (type.ends_run_on_failure() || (type.needs_leases() && !type.changes() && !has_changes))
     return StepState::all_or_nothing;
 
-  const bool is_pending = failure.code == base::ErrorCode::inconclusive;
+  const bool is_pending = failure.progress == Progress::pending;
   const bool reloads = type.effect == playbook::Effect::reloads_config;
   // A failed best-effort step has no impact (I29), and a reload in progress may yet succeed (I34).
-  const bool has_undone_itself =
-      type.is_best_effort() && !failure.risks.empty() && !is_crash(failure) && has_changes;
+  const bool has_undone_itself = type.is_best_effort() && !failure.error.risks.empty() &&
+                                 failure.evidence != Evidence::crashed && has_changes;
   if (has_undone_itself || step.action == playbook::kMaintainHost || (reloads && is_pending))
     return StepState::not_revertible;
   // A server whose start is still pending may look stopped.
   return reloads || is_pending ? StepState::applied : StepState::revertible;
 }
 
-// A rollback would disconnect clients again, which does not help those that are missing.
-bool can_roll_back(const Execution& run, const std::string& risk) {
-  return !keeps_release(run.state().steps) && changed_the_cluster(run.state()) &&
-         risk != clients::kMissingClients.id && risk != clients::kAuthCallout.id &&
-         find_external_change(run).empty();
+// Returns what the failure shows about the step's own server, or about the change as a whole (I38).
+Evidence weigh_evidence(const RunState& state, const Step& step, const Failure& failure) {
+  switch (failure.evidence) {
+    case Evidence::exited:
+    case Evidence::change_rejected:
+      return applies_change(step) && (step.node.empty() || failure.server == step.node)
+                 ? failure.evidence
+                 : Evidence::none;
+    case Evidence::crashed:
+      return state.crashed.contains(step.node) && !is_changed(state.phase_of(step.node))
+                 ? Evidence::exited
+                 : Evidence::crashed;
+    default:
+      return failure.evidence;
+  }
+}
+
+// Returns whether a server was recovering, restarting or cut off, which may have failed the step.
+bool is_disturbed(const Execution& run,
+                  const Step& step,
+                  const Decision& decision,
+                  const cluster::Snapshot& now) {
+  const auto& incident = decision.incident;
+  const bool is_recovering =
+      decision.failure.error.code == base::ErrorCode::timeout &&
+      (incident.store == StoreState::recovering || is_any_catching_up(run.context.plan, now));
+  const bool is_restarted_by_others = incident.phase && *incident.phase < NodePhase::restarting &&
+                                      cluster::diagnose(now, step.node).is_transient();
+  return is_recovering || is_restarted_by_others || incident.has_faulty_peer ||
+         run.state().exits.size() > run.handled_exits;
 }
 
 // Returns whether a revert would stop a running server that a Raft group needs (I38).
@@ -154,49 +183,58 @@ bool is_needed_for_quorum(Execution& run,
 
 }  // namespace
 
-base::Result<Response> decide_response(Execution& run,
+base::Result<Decision> decide_response(Execution& run,
                                        const Step& step,
-                                       const base::Error& failure,
-                                       MayWait may_wait) {
-  const auto& plan = run.context.plan;
+                                       Failure failure,
+                                       Attempt attempt) {
   const auto& state = run.state();
   const auto now = run.context.poller.fetch();
   const auto faults = TRY(run.exits.diagnose(now));
-  const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
-  Incident incident{.evidence = run.steps.evidence(),
-                    .store = find_store_state(state, now),
-                    .is_rollback_requested = plan.policy.on_failure == plan::OnFailure::rollback ||
-                                             state.request == ControlRequest::abort,
-                    .can_roll_back = can_roll_back(run, risk),
-                    .step = find_step_state(run, step, failure),
-                    .has_faulty_peer = has_faulty_peer(state, step, faults)};
-
-  const bool is_recovering =
-      failure.code == base::ErrorCode::timeout &&
-      (incident.store == StoreState::recovering || is_any_catching_up(plan, now));
-  if (risk == canary::kInconclusive.id || risk == canary::kRequestsRejected.id) {
-    incident.evidence = Evidence::inconclusive;
-  } else if (canary::is_regression(risk)) {
-    incident.evidence = Evidence::regression;
-    incident.is_rollback_safe = can_undo_regression(run, faults);
-  } else if (incident.evidence == Evidence::cannot_rejoin) {
-    incident.is_rollback_safe = can_roll_back_first_server(run, now);
-  } else if (incident.evidence == Evidence::none && !run.exits.check_no_crash()) {
-    const bool is_own = state.crashed.contains(step.node) && !is_changed(state.phase_of(step.node));
-    incident.evidence = is_own ? Evidence::exited : Evidence::crashed;
-  } else if (incident.evidence == Evidence::none && may_wait == MayWait::yes &&
-             (is_recovering || incident.has_faulty_peer ||
-              state.exits.size() > run.handled_exits)) {
-    incident.evidence = Evidence::disturbed;
+  // After a crash, an error without evidence of its own is only a symptom.
+  if (const auto no_crash = run.exits.check_no_crash();
+      !no_crash && (weigh_evidence(state, step, failure) == Evidence::none ||
+                    failure.evidence == Evidence::clients_missing)) {
+    const auto progress = failure.progress;
+    failure = no_crash.failure();
+    failure.progress = progress;
   }
+
+  Decision decision{.failure = failure, .incident = {}};
+  auto& incident = decision.incident;
+  incident.evidence = weigh_evidence(state, step, failure);
+  incident.store = find_store_state(state, now);
+  incident.is_aborting = state.request == ControlRequest::abort;
+  incident.is_rollback_requested =
+      run.context.plan.policy.on_failure == plan::OnFailure::rollback || incident.is_aborting;
+  incident.can_roll_back = !keeps_release(state.steps) && changed_the_cluster(state) &&
+                           find_external_change(run).empty();
+  incident.step = find_step_state(state, step, failure);
+  incident.progress = failure.progress;
+  if (step.is_of_member()) incident.phase = state.phase_of(step.node);
+  incident.has_faulty_peer =
+      has_faulty_peer(state, step, faults) ||
+      (incident.evidence == Evidence::none && has_missing_route(run.context.plan, now));
+  incident.is_evidence_stored = attempt == Attempt::stored;
+  incident.is_starting = reason_to_pause(run, failure) == Reason::no_progress;
+  incident.is_disturbed = is_disturbed(run, step, decision, now);
+  incident.has_waited = failure.has_waited;
+  incident.is_repeatable =
+      attempt == Attempt::first && !step.type().is_opaque() && step.action != playbook::kPreflight;
+  incident.is_connection_lost = !find_lost_tunnel(run, step).empty();
+
+  if (incident.evidence == Evidence::regression)
+    incident.is_rollback_safe = can_undo_regression(run, faults);
+  if (incident.evidence == Evidence::cannot_rejoin)
+    incident.is_rollback_safe = can_roll_back_first_server(run, now);
   if (intent_of(response_to(incident)) == Intent::recover)
     incident.is_needed_for_quorum = is_needed_for_quorum(run, step, now, incident.has_faulty_peer);
 
+  const auto& what = failure.error.what;
   base::log::info("decision: {}: {}",
                   describe_decision(incident),
-                  base::redacted_output(failure.what.substr(0, failure.what.find('\n'))));
-  if (incident.is_needed_for_quorum) run.kept_for_quorum = step.node;
-  return response_to(incident);
+                  base::redacted_output(what.substr(0, what.find('\n'))));
+  decision.response = response_to(incident);
+  return decision;
 }
 
 std::string find_lost_tunnel(const Execution& run, const Step& step) {
@@ -213,9 +251,11 @@ std::string find_external_change(const Execution& run) {
   return {};
 }
 
-Reason reason_to_pause(const Execution& run, const base::Error& failure) {
+Reason reason_to_pause(const Execution& run, const Failure& failure) {
+  if (failure.evidence == Evidence::clients_missing) return Reason::clients_missing;
   const bool is_slow =
-      failure.code == base::ErrorCode::timeout || failure.code == base::ErrorCode::inconclusive;
+      failure.evidence == Evidence::none &&
+      (failure.error.code == base::ErrorCode::timeout || failure.progress == Progress::pending);
   const auto now = run.context.poller.cached();
   const bool is_starting = is_silent(find_starting_server(run.state()), now) ||
                            find_store_state(run.state(), now) == StoreState::recovering;

@@ -6,15 +6,25 @@
 
 namespace run {
 
-enum class MayWait { no, yes };
+// The attempt at a step that has failed.
+enum class Attempt {
+  first,
+  last,    // the step must not be repeated
+  stored,  // by a natsctl that was killed before it had carried out its response
+};
 
-// Collects the evidence about the step that has just failed, from the step itself and from a new
-// diagnosis of the servers. Logs and returns the response of the failure policy. Changes nothing.
-// Fails only with journal errors.
-base::Result<Response> decide_response(Execution& run,
+struct Decision {
+  actions::Failure failure;  // the step's own, or the crash of which that is a symptom
+  Incident incident;
+  Response response = Response::pause;
+};
+
+// Adds a new diagnosis of the servers to the failure of a step. Logs and returns the response of the
+// failure policy. Changes nothing. Fails only with journal errors.
+base::Result<Decision> decide_response(Execution& run,
                                        const playbook::Step& step,
-                                       const base::Error& failure,
-                                       MayWait may_wait = MayWait::no);
+                                       actions::Failure failure,
+                                       Attempt attempt);
 
 // Returns why natsctl has lost sight of the cluster during the step, or an empty string. That is no
 // evidence of impact (invariant I23).
@@ -23,8 +33,8 @@ std::string find_lost_tunnel(const Execution& run, const playbook::Step& step);
 // Describes a change to a deployment that somebody else has made, or returns an empty string.
 std::string find_external_change(const Execution& run);
 
-// Returns the reason for pausing after `failure`: Reason::no_progress if natsctl has only stopped
-// waiting for a starting server, and Reason::step_failed otherwise.
-Reason reason_to_pause(const Execution& run, const base::Error& failure);
+// Returns Reason::no_progress if natsctl has only stopped waiting for a starting server,
+// Reason::clients_missing for that evidence, and Reason::step_failed otherwise.
+Reason reason_to_pause(const Execution& run, const actions::Failure& failure);
 
 }  // namespace run

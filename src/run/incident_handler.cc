@@ -2,15 +2,15 @@
 #include "run/incident_handler.h"
 
 #include "actions/clients/reconnects.h"
+#include "actions/common/server.h"
 #include "base/contains.h"
-#include "clients/expected_clients.h"
+#include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
-#include "run/incident.h"
 #include "run/next_steps.h"
 #include "run/recovery.h"
 #include "run/rollback_checks.h"
@@ -28,118 +28,124 @@ using base::Result;
 using playbook::Step;
 
 Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step,
-                                                     const Error& failure,
+                                                     const Failure& failure,
+                                                     Attempt attempt,
                                                      base::nanoseconds took) {
-  if (run_.leases.conflict()) return failure;
-  if (failure.code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
-  // Retry a step at most once. Never retry a gate, which has already waited until progress stopped,
-  // a command, which must not run twice, or a request whose outcome is unknown.
-  const bool may_wait = !run_.steps.has_gate_failed() && failure.code != ErrorCode::inconclusive &&
-                        !step.type().is_opaque() && step.action != playbook::kPreflight &&
-                        find_lost_tunnel(run_, step).empty() &&
-                        repeated_steps_.insert(step.id).second;
-  const auto response =
-      TRY(decide_response(run_, step, failure, may_wait ? MayWait::yes : MayWait::no));
-  if (response == Response::wait) return wait_for_cluster(step, took);
+  if (run_.leases.conflict()) return failure.error;
+  if (failure.is_canceled()) return EarlyOutcome(TRY(interrupt()));
+  if (attempt == Attempt::first && repeated_steps_.contains(step.id)) attempt = Attempt::last;
+  const auto decision = TRY(decide_response(run_, step, failure, attempt));
+  if (decision.response == Response::wait) return wait_for_cluster(step, took);
+  // The step stays incomplete, as after Ctrl-C.
+  if (decision.incident.is_connection_lost) {
+    return EarlyOutcome(Outcome::paused(
+        Reason::connection_lost,
+        fmt::format(
+            "the tunnel was lost during step {}: {}", step.id, find_lost_tunnel(run_, step))));
+  }
 
-  // After a crash, other errors are only its symptoms.
-  const auto no_crash = run_.exits.check_no_crash();
-  const bool is_symptom = !no_crash && run_.steps.evidence() == Evidence::none;
-  return EarlyOutcome(TRY(stop_after(step, is_symptom ? no_crash.error() : failure, response)));
+  TRY(run_.record_failure(step, decision.failure, decision.response));
+  if (decision.response == Response::proceed) return EarlyOutcome();
+  if (auto early = TRY(undo_step(step, decision))) return early;
+  if (decision.incident.is_aborting &&
+      reason_to_pause(run_, decision.failure) != Reason::no_progress)
+    return EarlyOutcome();
+  return EarlyOutcome(TRY(stop_after(step, decision)));
+}
+
+Result<EarlyOutcome> IncidentHandler::settle(const std::string& node,
+                                             Intent intent,
+                                             const std::string& cause) {
+  return settle_node(run_, node, intent, cause, [this](const Step& step, const Failure& failure) {
+    return handle_failure(step, failure, Attempt::last);
+  });
 }
 
 // If the step's own server has exited before its change was complete, or natsctl may have left it
 // down (I7), its turn begins again.
 Result<EarlyOutcome> IncidentHandler::wait_for_cluster(const Step& step, base::nanoseconds took) {
+  repeated_steps_.insert(step.id);
   const auto& exits = run_.state().exits;
   const auto first_new = exits.begin() + static_cast<std::ptrdiff_t>(run_.handled_exits);
   const bool has_own_server_exited =
       std::any_of(first_new, exits.end(), [&](const auto& one) { return one.first == step.node; });
   if (has_own_server_exited || run_.state().phase_of(step.node) == NodePhase::restarting) {
-    if (auto early = TRY(settle_node(run_, step.node, Intent::pause, step.id + " was interrupted")))
+    if (auto early = TRY(settle(step.node, Intent::pause, step.id + " was interrupted")))
       return early;
   }
 
   // Progress extends the wait, so even a step that has timed out gets a moment to see any.
-  const auto timeout = run_.context.plan.policy.gates.timeout;
+  const auto& plan = run_.context.plan;
+  const auto timeout = plan.policy.gates.timeout;
+  auto limit = std::max(timeout - took, std::min(timeout, gates::kGracePeriod));
+  // An operator who restarts the server has to sit out its lame duck mode first.
+  if (step.is_of_member() && cluster::diagnose(run_.context.poller.cached(), step.node).health ==
+                                 cluster::Health::not_ready)
+    limit += actions::drain_limit(plan, *plan.find(step.node));
   const bool is_at_safe_point = run_.state().node_in_progress().empty();
   const auto recovered = run_.steps.wait_for_recovery(
-      step,
-      std::max(timeout - took, std::min(timeout, gates::kGracePeriod)),
-      is_at_safe_point ? run_.options.graceful : run_.options.immediate);
+      step, limit, is_at_safe_point ? run_.options.graceful : run_.options.immediate);
   run_.handled_exits = exits.size();
-  return recovered ? EarlyOutcome() : handle_failure(step, recovered.error());
+  return recovered ? EarlyOutcome() : handle_failure(step, recovered.failure());
 }
 
-Result<Outcome> IncidentHandler::stop_after(const Step& step,
-                                            const Error& failure,
-                                            Response response) {
-  const auto& state = run_.state();
+// Undoes what the response calls for. Returns an outcome only if that fails.
+Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision& decision) {
   const auto& type = step.type();
-  // The step stays incomplete, as after Ctrl-C.
-  if (const auto tunnel = find_lost_tunnel(run_, step);
-      response == Response::pause && !tunnel.empty()) {
-    return Outcome::paused(Reason::connection_lost,
-                           fmt::format("the tunnel was lost during step {}: {}", step.id, tunnel));
-  }
-
-  TRY(run_.record_failure(step, failure));
-  if (response == Response::pause) return pause_or_roll_back(failure, response);
-  if (response == Response::abort) {
+  const auto cause = fmt::format("{} failed: {}", step.id, decision.failure.error.what);
+  if (decision.response == Response::pause) return EarlyOutcome();
+  if (decision.response == Response::abort) {
     TRY(undo_effects());
-    const bool is_refusal = type.ends_run_on_failure() && failure.code == ErrorCode::refused;
-    return Outcome::finished(is_refusal ? Reason::findings : Reason::step_failed, failure.what)
-        .unless_accepted(failure.risks);
-  }
-
-  const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
-  if (step.is_of_member()) {
-    if (auto early = TRY(settle_node(run_, step.node, intent_of(response), cause)))
-      return *std::move(early);
+  } else if (step.is_of_member()) {
+    return settle(step.node, intent_of(decision.response), cause);
   } else if (type.effect == playbook::Effect::reloads_config) {
-    if (auto early = TRY(recover_together(run_, step, cause))) return *std::move(early);
-  } else if (state.undo == std::vector{type.undo} && !step.node.empty()) {
+    return recover_together(run_, step, cause);
+  } else if (run_.state().undo == std::vector{type.undo} && !step.node.empty()) {
     TRY(undo_effects());  // remove the new server, which failed to join
   }
-
-  // A config that had to be reverted cannot be resumed.
-  if (response == Response::revert && playbook::operation_of(state.steps).ends_on_failure &&
-      (type.effect == playbook::Effect::reloads_config || type.restarts_member()) &&
-      state.node_in_progress().empty()) {
-    TRY(undo_effects());
-    return Outcome::finished(Reason::step_failed, failure.what).unless_accepted(failure.risks);
-  }
-  return pause_or_roll_back(failure, response);
+  return EarlyOutcome();
 }
 
-Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Response response) {
+// Pauses, ends or rolls back the run, once the failed step has been dealt with.
+Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& decision) {
   const auto& state = run_.state();
-  const auto& cause = failure.what;
+  const auto& type = step.type();
+  const auto& [failure, incident, response] = decision;
+  const auto& cause = failure.error.what;
+  if (response == Response::abort) {
+    const bool is_refusal = type.ends_run_on_failure() && failure.error.code == ErrorCode::refused;
+    return Outcome::finished(is_refusal ? Reason::findings : Reason::step_failed, cause)
+        .after(failure);
+  }
+  // A config that had to be reverted cannot be resumed.
+  if (response == Response::revert && playbook::operation_of(state.steps).ends_on_failure &&
+      applies_change(step) && state.node_in_progress().empty()) {
+    TRY(undo_effects());
+    return Outcome::finished(Reason::step_failed, cause).after(failure);
+  }
+
   if (!changed_the_cluster(state) && !state.has_recovered_node && state.crashed.empty()) {
     // If another run holds the lease, it may have stopped the server. Report the lock instead of
     // advising the operator to start the server.
     if (const auto status = run_.leases.read(); status && !status->obstacle.empty())
       return Outcome::finished(Reason::locked, status->obstacle);
-    return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
+    return Outcome::finished(Reason::not_ready, cause).after(failure);
   }
 
-  if (response != Response::roll_back) {
-    if (const auto change = find_external_change(run_); !change.empty()) {
-      return Outcome::paused(
-          Reason::drift, cause.find(change) == std::string::npos ? cause + "\n" + change : cause);
-    }
-    const bool are_clients_missing =
-        !failure.risks.empty() &&
-        findings::id_of(failure.risks.front()) == clients::kMissingClients.id;
-    const auto reason =
-        are_clients_missing ? Reason::clients_missing : reason_to_pause(run_, failure);
-    return Outcome::paused(reason, cause).unless_accepted(failure.risks);
+  if (response == Response::roll_back) {
+    if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
+    // Updates the counts for the summary, which may date from when a server was down.
+    actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
+    return Outcome::finished(Reason::failed_and_rolled_back, cause).after(failure);
   }
 
-  if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
-  // Updates the counts for the summary, which may date from when a server was down.
-  actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
-  return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
+  if (const auto change = find_external_change(run_); !change.empty()) {
+    return Outcome::paused(Reason::drift,
+                           cause.find(change) == std::string::npos ? cause + "\n" + change : cause);
+  }
+  auto outcome = Outcome::paused(reason_to_pause(run_, failure), cause).after(failure);
+  if (incident.is_needed_for_quorum) outcome.kept_for_quorum = step.node;
+  return outcome;
 }
 
 // Ignores I/O errors, so that the operator can end the run even if the lease cannot be written on a
@@ -168,12 +174,15 @@ Result<EarlyOutcome> IncidentHandler::resume() {
 
   // A failure is still unhandled only if natsctl was killed while handling it.
   if (!state.failed) return settle_nodes(Intent::resume, "the run was resumed");
-  auto early = TRY(settle_nodes(Intent::abort, cause));
-  if (!state.failed || (early && early->reason != Reason::step_failed)) return early;
-  const Error failure(ErrorCode::io, cause);
+  if (auto early = TRY(settle_nodes(Intent::abort, cause)); early || !state.failed) return early;
+  Failure failure({ErrorCode::io, cause}, state.failure.evidence, state.failure.server);
+  failure.error.risks = state.failure.risks;
+  failure.progress = state.failure.progress;
   const auto* step = state.find(*state.failed);
-  const auto response = TRY(decide_response(run_, step != nullptr ? *step : Step(), failure));
-  return EarlyOutcome(TRY(pause_or_roll_back(failure, response)));
+  return handle_failure(
+      step != nullptr ? Step(*step) : Step{.id = *state.failed, .action = {}, .node = {}},
+      failure,
+      Attempt::stored);
 }
 
 // Settles the node in progress, and any changed node that has stopped responding since natsctl last
@@ -185,7 +194,7 @@ Result<EarlyOutcome> IncidentHandler::settle_nodes(Intent intent, const std::str
     const auto* sample = now.find(node);
     if (phase == NodePhase::pending || (is_changed(phase) && sample != nullptr && sample->varz))
       continue;
-    if (auto early = TRY(settle_node(run_, node, intent, cause))) return early;
+    if (auto early = TRY(settle(node, intent, cause))) return early;
   }
   return EarlyOutcome();
 }
@@ -270,9 +279,7 @@ Result<void> IncidentHandler::undo_effects() {
   for (const auto& step : undo_steps(run_.state())) {
     if (step.type().removes_temp_node() && plan::is_watched_through_temp_node(run_.context.plan))
       continue;  // see commands/monitoring_proxy.h
-    auto done = run_.execute(step, run_.options.immediate);
-    if (!done && done.error().code == ErrorCode::canceled) return done;
-    if (!done) TRY(run_.record_failure(step, done.error()));
+    TRY(run_.try_to_execute(step));
   }
   return {};
 }
@@ -287,11 +294,13 @@ Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
     const auto* undone = state.find_action(undo);
     const bool is_intact = base::contains(state.undo, undo) &&
                            (undone == nullptr || !state.ever_touched.contains(undone->id));
-    const auto done = is_intact ? Result<void>() : run_.execute(step, run_.options.immediate);
+    const auto done = is_intact ? StepResult() : run_.execute(step, run_.options.immediate);
     if (done) continue;
-    if (done.error().code == ErrorCode::canceled) return done.error();
-    return EarlyOutcome(Outcome::paused(
-        Reason::step_failed, fmt::format("{}; {} failed: {}", cause, step.id, done.error().what)));
+    if (done.failure().is_canceled()) return done.failure().error;
+    return EarlyOutcome(
+        Outcome::paused(Reason::step_failed,
+                        fmt::format("{}; {} failed: {}", cause, step.id, done.failure().error.what))
+            .after(done.failure()));
   }
   return EarlyOutcome();
 }
@@ -316,7 +325,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
         !std::exchange(has_redone_effects, true)) {
       if (auto early = TRY(redo_effects(cause))) return early;
     }
-    if (auto early = TRY(settle_node(run_, node, Intent::roll_back, cause))) return early;
+    if (auto early = TRY(settle(node, Intent::roll_back, cause))) return early;
   }
 
   // Rebalancing is best effort, and may need the temporary node's access to the system account.
@@ -324,9 +333,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
       found != nullptr && state.has_recovered_node) {
     auto rebalance = *found;
     rebalance.id = playbook::kUndoPrefix + found->id;
-    const auto done = run_.execute(rebalance, run_.options.immediate);
-    if (!done && done.error().code == ErrorCode::canceled) return done.error();
-    if (!done) TRY(run_.record_failure(rebalance, done.error()));
+    TRY(run_.try_to_execute(rebalance));
   }
 
   TRY(undo_effects());

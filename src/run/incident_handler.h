@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "run/execution.h"
-#include "run/failure_policy.h"
+#include "run/incident.h"
 
 #include <set>
 #include <string>
@@ -16,12 +15,18 @@ class IncidentHandler {
  public:
   explicit IncidentHandler(Execution& run) : run_(run) {}
 
-  // Carries out the response of the failure policy (failure_policy.h). Returns nullopt if it has
-  // waited for the cluster to recover, in which case the caller continues with the remaining steps.
-  // `took` is the time for which the step has already waited.
+  // Decides on the response to a failed step (failure_policy.h), journals both, and carries it out.
+  // Returns nullopt if the run or its abort goes on. `took` is the time for which the step has
+  // already waited.
   base::Result<EarlyOutcome> handle_failure(const playbook::Step& step,
-                                            const base::Error& failure,
+                                            const Failure& failure,
+                                            Attempt attempt = Attempt::first,
                                             base::nanoseconds took = {});
+
+  // See run::settle_node().
+  base::Result<EarlyOutcome> settle(const std::string& node,
+                                    Intent intent,
+                                    const std::string& cause);
 
   // Stops the run in response to a signal, the deadline or a control request.
   base::Result<Outcome> interrupt();
@@ -38,10 +43,8 @@ class IncidentHandler {
 
  private:
   base::Result<EarlyOutcome> wait_for_cluster(const playbook::Step& step, base::nanoseconds took);
-  base::Result<Outcome> stop_after(const playbook::Step& step,
-                                   const base::Error& failure,
-                                   Response response);
-  base::Result<Outcome> pause_or_roll_back(const base::Error& failure, Response response);
+  base::Result<EarlyOutcome> undo_step(const playbook::Step& step, const Decision& decision);
+  base::Result<Outcome> stop_after(const playbook::Step& step, const Decision& decision);
   base::Result<Outcome> execute_request(ControlRequest request);
   base::Result<EarlyOutcome> settle_nodes(Intent intent, const std::string& cause);
   base::Result<EarlyOutcome> redo_effects(const std::string& cause);

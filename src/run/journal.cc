@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/reserve.h"
 #include "base/text.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 #include <array>
@@ -48,6 +49,18 @@ std::string read_hash(std::string_view line) {
   return std::string(line.substr(line.size() - kHashDigits - 2, kHashDigits));
 }
 
+// The run record in the cluster lets any version finish the run (I28).
+Result<void> check_format(const base::Json& first) {
+  if (first["format"].integer() == kJournalFormat) return {};
+  const auto& data = first["data"];
+  return Error(ErrorCode::refused,
+               fmt::format("run {} was written by natsctl {} in another journal format. If it is "
+                           "unfinished, use that version, or repeat its command.\n  {}",
+                           first["run"].text(),
+                           data["natsctl"].text(),
+                           command_line(data["state_dir"].text(), data["arguments"].texts())));
+}
+
 Result<Event> parse_journal_line(std::string_view line, const JournalPosition& before) {
   const auto body = without_hash(line);
   if (body.empty() || hash_of(body) != read_hash(line)) {
@@ -57,6 +70,7 @@ Result<Event> parse_journal_line(std::string_view line, const JournalPosition& b
   if (json["prev_hash"].text() != before.hash) {
     return Error(ErrorCode::invalid, "damaged journal: prev_hash does not match the previous line");
   }
+  if (before.seq == 0) TRY(check_format(json));
   auto event = TRY(event_from_json(json));
   if (event.seq != before.seq + 1) {
     return Error(ErrorCode::invalid,
@@ -68,6 +82,7 @@ Result<Event> parse_journal_line(std::string_view line, const JournalPosition& b
 // Returns the line of an event, without a line feed.
 std::string journal_line(const Event& event, const std::string& previous_hash) {
   auto json = to_json(event);
+  if (event.seq == 1) json.set("format", kJournalFormat);
   json.set("prev_hash", previous_hash);
   auto text = json.dump();
   const auto hash = hash_of(text);
@@ -128,6 +143,7 @@ Result<std::vector<Event>> JournalReader::read() {
     const auto line = rest.substr(0, end);
     auto event = parse_journal_line(line, position_);
     if (!event && is_unsynced_end(rest)) break;
+    if (!event && event.error().code == ErrorCode::refused) return event.error();
     if (!event)
       return std::move(event).error().in(fmt::format("{}:{}", file_.string(), position_.seq + 1));
     events.push_back(*std::move(event));

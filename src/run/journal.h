@@ -18,6 +18,10 @@
 // Each line also contains the previous line's hash (`prev_hash`) and its own (`hash`), which is the
 // first 16 hex digits of the SHA-256 of the line without its `hash` field.
 //
+// The first line has the `format` number. natsctl reads no other format, because it would take a
+// renamed key for an empty value. In every format, that line must keep the `natsctl`, `arguments` and
+// `state_dir` of its `data`, from which other versions tell the operator how to finish the run.
+//
 // append() returns only after the line is on disk, so every change is durably logged before it is
 // made. Cluster samples are not synced, because nothing depends on them.
 //
@@ -26,10 +30,14 @@
 // no longer be trusted to drive changes to a cluster.
 //
 // Functions fail with ErrorCode::io if the disk is full or unavailable (no partial line is left
-// behind), and with ErrorCode::invalid and the line number if the file is corrupt.
+// behind), with ErrorCode::invalid and the line number if the file is corrupt, and with
+// ErrorCode::refused if it has another format.
 namespace run {
 
 namespace fs = std::filesystem;
+
+// Increment this whenever a key or value of an event is renamed, removed, or changes its meaning.
+inline constexpr int kJournalFormat = 1;
 
 // The position just after the last journal line that was read or written.
 struct JournalPosition {

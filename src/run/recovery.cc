@@ -24,12 +24,11 @@ using playbook::Step;
 
 class NodeRecovery {
  public:
-  NodeRecovery(Execution& run, const std::string& node, const std::string& cause)
-      : run_(run), node_(node), cause_(cause) {}
-
-  Result<EarlyOutcome> settle(Intent intent) {
-    return settle(intent, run_.state().phase_of(node_));
-  }
+  NodeRecovery(Execution& run,
+               const std::string& node,
+               const std::string& cause,
+               FailureHandler on_failure = nullptr)
+      : run_(run), node_(node), cause_(cause), on_failure_(std::move(on_failure)) {}
 
   Result<EarlyOutcome> settle(Intent intent, NodePhase phase) {
     const auto seen = observe();
@@ -68,7 +67,7 @@ class NodeRecovery {
 
   std::vector<Step> steps(Move move) const { return steps_of(move, run_.state(), node_); }
 
-  Result<void> execute(const Step& step) { return run_.execute(step, run_.options.immediate); }
+  StepResult execute(const Step& step) { return run_.execute(step, run_.options.immediate); }
 
   Result<Observation> observe() { return run_.context.observe(run_.state(), node_); }
 
@@ -102,16 +101,8 @@ class NodeRecovery {
     for (const auto& step : steps(Move::complete)) {
       const auto done = execute(step);
       if (done) continue;
-      if (done.error().code == ErrorCode::canceled) return done.error();
-
-      TRY(run_.record_failure(step, done.error()));
-      if (const auto response = TRY(decide_response(run_, step, done.error()));
-          response != Response::pause) {
-        if (auto early = TRY(settle(intent_of(response)))) return early;
-      }
-      const auto reason = reason_to_pause(run_, done.error());
-      if (run_.state().request && reason != Reason::no_progress) break;
-      return EarlyOutcome(Outcome::paused(reason, done.error().what));
+      if (done.failure().is_canceled()) return done.failure().error;
+      return on_failure_(step, done.failure());
     }
     return EarlyOutcome();
   }
@@ -119,7 +110,7 @@ class NodeRecovery {
   // Waits until the other nodes are healthy (I1), and checks the node's next start (I5). Then records
   // the baseline for the gates of the rollback: the current process must be replaced, and the version
   // must be the previous one again.
-  Result<void> prepare_rollback(const Step& first, const std::stop_token& stop) {
+  StepResult prepare_rollback(const Step& first, const std::stop_token& stop) {
     const auto& context = run_.context;
     const auto& plan = context.plan;
     TRY(run_.steps.wait_for_other_nodes(first, plan.policy.gates.stable_for, stop));
@@ -142,7 +133,7 @@ class NodeRecovery {
           run_.run_with_retries(list.front(), run_.options.immediate, [&](const auto& stop) {
             return prepare_rollback(list.front(), stop);
           });
-      if (!ready) return not_rolled_back(ready.error());
+      if (!ready) return not_rolled_back(ready.failure());
     }
 
     TRY(run_.recorder.record(
@@ -156,13 +147,15 @@ class NodeRecovery {
       if (step.gate && !restarts && !step.type().changes() && !has_reloaded()) step.gate.reset();
       auto done = execute(step);
       if (done) continue;
-      const auto code = done.error().code;
-      if (restarts || code == ErrorCode::canceled || code == ErrorCode::inconclusive ||
-          !has_reloaded())
-        return give_up(move, std::move(done).error().in(step.id));
+      auto& failure = done.failure();
+      if (restarts || failure.is_canceled() || failure.progress == Progress::pending ||
+          !has_reloaded()) {
+        failure.error = std::move(failure.error).in(step.id);
+        return give_up(move, failure);
+      }
       // The reload did not undo the change, so restart. The server still has clients, so use the
       // quorum checks of a rollback.
-      TRY(run_.record_failure(step, done.error()));
+      TRY(run_.record_failure(step, failure, Response::revert));
       return revert(Move::recover, true);
     }
 
@@ -178,24 +171,24 @@ class NodeRecovery {
     for (const auto& step : verifying_steps(run_.state(), node_)) {
       const auto done = execute(step);
       if (done) continue;
-      if (done.error().code == ErrorCode::canceled) return done.error();
-      TRY(run_.record_failure(step, done.error()));
+      if (done.failure().is_canceled()) return done.failure().error;
+      TRY(run_.record_failure(step, done.failure(), Response::pause));
       const auto text = fmt::format("{} was rolled back to {}, but {}",
                                     node_,
                                     run_.state().version_before(node_),
-                                    done.error().what);
-      return EarlyOutcome(
-          Outcome::paused(Reason::step_failed, text).unless_accepted(done.error().risks));
+                                    done.failure().error.what);
+      return EarlyOutcome(Outcome::paused(Reason::step_failed, text).after(done.failure()));
     }
     return EarlyOutcome();
   }
 
-  Result<EarlyOutcome> give_up(Move move, Error error) {
-    if (error.code == ErrorCode::canceled) return error;
+  Result<EarlyOutcome> give_up(Move move, Failure failure) {
+    auto& error = failure.error;
+    if (failure.is_canceled()) return error;
     const auto seen = observe();
     if (seen && !seen->has_started && seen->server != ServerState::down &&
         seen->server != ServerState::original &&
-        reason_to_pause(run_, error) == Reason::no_progress)
+        reason_to_pause(run_, failure) == Reason::no_progress)
       return EarlyOutcome(Outcome::paused(Reason::no_progress, cause_ + "\n" + error.what));
 
     for (auto step : steps(Move::recover)) {
@@ -206,34 +199,35 @@ class NodeRecovery {
     TRY(run_.recorder.record({.node = node_, .text = error.what, .data = RecoveryFinished{}}));
 
     if (move != Move::roll_back || !seen || seen->server != ServerState::target)
-      return not_recovered(error);
+      return not_recovered(failure);
     // The next start must use the version that is running now (I26).
     const auto kept = execute(steps(Move::complete).front());
-    return kept ? not_rolled_back(error) : not_recovered(kept.error());
+    return kept ? not_rolled_back(failure) : not_recovered(kept.failure());
   }
 
-  Result<EarlyOutcome> not_rolled_back(const Error& why) const {
-    if (why.code == ErrorCode::canceled) return why;
-    const auto text =
-        fmt::format("{}\n{} was not rolled back and is still running: {}", cause_, node_, why.what);
-    return EarlyOutcome(Outcome::paused(Reason::step_failed, text).unless_accepted(why.risks));
+  Result<EarlyOutcome> not_rolled_back(const Failure& why) const {
+    if (why.is_canceled()) return why.error;
+    const auto text = fmt::format(
+        "{}\n{} was not rolled back and is still running: {}", cause_, node_, why.error.what);
+    return EarlyOutcome(Outcome::paused(Reason::step_failed, text).after(why));
   }
 
-  Result<EarlyOutcome> not_recovered(const Error& why) const {
-    if (why.code == ErrorCode::canceled) return why;
+  Result<EarlyOutcome> not_recovered(const Failure& why) const {
+    if (why.is_canceled()) return why.error;
     return EarlyOutcome(
         Outcome::paused(
             Reason::recovery_failed,
             fmt::format("{}\n{} was not recovered: {}\nThe server needs manual intervention.",
                         cause_,
                         node_,
-                        why.what))
-            .unless_accepted(why.risks));
+                        why.error.what))
+            .after(why));
   }
 
   Execution& run_;
   const std::string& node_;
   const std::string& cause_;
+  const FailureHandler on_failure_;  // not needed for Intent::recover, which completes no change
 };
 
 }  // namespace
@@ -241,8 +235,9 @@ class NodeRecovery {
 Result<EarlyOutcome> settle_node(Execution& run,
                                  const std::string& node,
                                  Intent intent,
-                                 const std::string& cause) {
-  return NodeRecovery(run, node, cause).settle(intent);
+                                 const std::string& cause,
+                                 const FailureHandler& on_failure) {
+  return NodeRecovery(run, node, cause, on_failure).settle(intent, run.state().phase_of(node));
 }
 
 Result<EarlyOutcome> recover_together(Execution& run,
@@ -250,10 +245,7 @@ Result<EarlyOutcome> recover_together(Execution& run,
                                       const std::string& cause) {
   if (!playbook::file_source_of(run.state().steps).empty()) {
     const Step undo{playbook::kUndoPrefix + failed.id, failed.action, {}, failed.args};
-    if (const auto done = run.execute(undo, run.options.immediate); !done) {
-      if (done.error().code == ErrorCode::canceled) return done.error();
-      TRY(run.record_failure(undo, done.error()));
-    }
+    TRY(run.try_to_execute(undo));
   }
   for (const auto& node : playbook::nodes_of_step(failed)) {
     if (auto early =

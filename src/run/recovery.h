@@ -7,17 +7,22 @@
 
 namespace run {
 
+// Responds to a failed step. Returns nullopt if the run goes on.
+using FailureHandler =
+    std::function<base::Result<EarlyOutcome>(const playbook::Step&, const Failure&)>;
+
 // Brings a node to a consistent state by completing or reverting its change, as next_move()
-// decides. If the new version fails its health gate, the previous version is restored. If that
-// fails too, the server is started with whichever version is installed, because any version is
-// better than a stopped server. `cause` is written to the journal.
+// decides. If the change cannot be completed, `on_failure` takes over. If a revert fails, the server is
+// started with whichever version is installed, because any version is better than a stopped server.
+// `cause` is written to the journal.
 //
 // Returns nullopt on success, or the outcome that stops the run. Fails only with journal errors or
 // ErrorCode::canceled.
 base::Result<EarlyOutcome> settle_node(Execution& run,
                                        const std::string& node,
                                        Intent intent,
-                                       const std::string& cause);
+                                       const std::string& cause,
+                                       const FailureHandler& on_failure);
 
 // Reverts a failed config reload that was applied to several servers at once. Reverts all the
 // servers together, then verifies or recovers each one. Returns nullopt on success, or the outcome

@@ -11,6 +11,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "playbook/repair.h"
+#include "run/control_request.h"
 #include "run/next_steps.h"
 #include "run/status.h"
 
@@ -72,13 +73,26 @@ bool is_worth_repeating(const RunState& state) {
 
 std::string continue_label(const RunState& state) {
   const bool needs_repair =
-      status_of(state, false) == Status::failed && state.reason != Reason::findings;
+      (status_of(state, false) == Status::failed && state.reason != Reason::findings) ||
+      state.reason == Reason::not_ready || state.reason == Reason::connection_lost;
   if (state.phase == Phase::finished)
     return needs_repair ? "To retry once fixed" : "To start again";
-  if (needs_repair) return "To continue once fixed";
-  if (state.reason == Reason::no_progress) return "To keep waiting";
-  if (state.unanswered) return "To approve and continue";
-  return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
+  const auto label = "To continue" + (state.request ? " the " + name_of(*state.request) : "");
+  if (needs_repair) return label + " once fixed";
+  if (state.reason == Reason::no_progress && !state.request) return "To keep waiting";
+  return state.unanswered ? "To approve and continue" : label;
+}
+
+// An abort first completes or reverts the change in progress, which may fail again.
+std::string abort_label(const RunState& state) {
+  const auto node = state.node_in_progress();
+  const bool is_stuck = state.reason == Reason::recovery_failed ||
+                        state.reason == Reason::connection_lost ||
+                        state.reason == Reason::no_progress ||
+                        (state.reason == Reason::step_failed &&
+                         base::contains(playbook::reloaded_nodes(state.steps), node));
+  return is_stuck && !node.empty() && !is_changed(state.phase_of(node)) ? "To abort once fixed"
+                                                                        : "To abort the run";
 }
 
 bool has_started_action(const RunState& state, bool (*is_selected)(const playbook::ActionType&)) {
@@ -195,12 +209,14 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
   if (is_locked) return options;
 
   if (!is_finished && state.request != ControlRequest::abort)
-    add("To abort the run", {"abort", state.run});
+    add(abort_label(state), {"abort", state.run});
   if (!can_roll_back(state)) return options;
+  const std::string condition =
+      state.rollback_needs_repair || state.reason == Reason::connection_lost ? " once fixed" : "";
   if (state.rollback_risks.empty()) {
-    add("To roll back", roll_back);
+    add("To roll back" + condition, roll_back);
   } else {
-    add("To roll back anyway",
+    add("To roll back anyway" + condition,
         append_arguments(
             roll_back,
             {"--accept",

@@ -153,8 +153,9 @@ struct Transition {
       before->second.at_stop.reset();
   }
 
-  void operator()(const StepFailed&) const {
+  void operator()(const StepFailed& failure) const {
     state.failed = event.step;
+    state.failure = failure;
     state.current.reset();
     state.message = event.text;
   }
@@ -300,6 +301,7 @@ struct Transition {
     state.message = event.text;
     state.open_risks = ending.risks;
     state.is_rollback_blocked = ending.is_rollback_blocked;
+    state.rollback_needs_repair = ending.rollback_needs_repair;
     state.rollback_risks = ending.rollback_risks;
     state.follow_ups = ending.follow_ups;
     state.impact = ending.impact;

@@ -7,6 +7,7 @@
 #include "playbook/step.h"
 #include "run/event.h"
 #include "run/exit_code.h"
+#include "run/node_phase.h"
 
 #include <cstdint>
 #include <map>
@@ -22,27 +23,6 @@
 namespace run {
 
 enum class Phase { running, paused, finished };
-
-// A cluster member's progress within a run. Recovery and rollback reset it to `pending`.
-enum class NodePhase {
-  pending,
-  preparing,   // hooks are running and clients are moving; the server is still unchanged
-  activated,   // the next start will use the new version or config
-  restarting,  // a restart may have been requested, and its health gate has not passed yet
-  verifying,   // checks and hooks remain; only a rollback stops the server again (invariant I23)
-  done,
-  recovering,    // the node failed and is being restored to its previous version
-  rolling_back,  // the node is serving clients and is being rolled back
-};
-
-// Returns whether all changes to the member have been applied.
-constexpr bool is_changed(NodePhase phase) {
-  return phase == NodePhase::verifying || phase == NodePhase::done;
-}
-
-constexpr bool is_returning(NodePhase phase) {
-  return phase == NodePhase::recovering || phase == NodePhase::rolling_back;
-}
 
 // An approval request that the operator has not answered yet.
 struct Question {
@@ -72,6 +52,7 @@ struct RunState {
   std::string message;                  // describes the last stop or a later failure
   std::vector<std::string> open_risks;  // risks that must be accepted to continue
   bool is_rollback_blocked = false;     // as of the last stop
+  bool rollback_needs_repair = false;
   std::vector<std::string> rollback_risks;
   std::vector<std::string> follow_ups;
   std::vector<std::string> impact;
@@ -93,6 +74,7 @@ struct RunState {
   std::set<std::string> done;              // completed step IDs, including the current recovery
   std::optional<std::string> current;      // the step in progress
   std::optional<std::string> failed;       // the last failed step, unless it has succeeded since
+  StepFailed failure;                      // of that step
   std::set<std::string> ever_touched;      // mutating steps that started, even if later undone
   std::map<std::string, NodePhase> nodes;  // progress by node name
   // The undo action (ActionType::undo) for each cluster-wide change that may still be in effect.

@@ -29,7 +29,6 @@
 #include "run/approval.h"
 #include "run/consumer_recovery.h"
 #include "run/impact.h"
-#include "run/recovery.h"
 #include "run/recovery_options.h"
 #include "run/status.h"
 
@@ -118,18 +117,27 @@ void preview_rollback(const Execution& run,
   }
 }
 
+// Returns whether a rollback would wait for a fault. It starts a changed server that is down, and
+// replaces one that has not come up.
+bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
+  if (!fault.is_unavailable()) return fault.is_about_links();
+  if (fault.health == cluster::Health::down)
+    return !base::contains(nodes_to_roll_back(state), fault.node);
+  return fault.health == cluster::Health::isolated ||
+         state.phase_of(fault.node) != NodePhase::restarting;
+}
+
 std::vector<std::string> find_faulty_servers(const Execution& run,
                                              const std::vector<cluster::Diagnosis>& faults,
-                                             const std::vector<cluster::Diagnosis>& problems) {
-  const auto& state = run.state();
-  auto names = run.exits.check_no_crash() ? std::set<std::string>() : state.crashed;
+                                             const Outcome& outcome) {
+  auto names = run.state().crashed;
+  std::erase_if(names, [&](const auto& node) {
+    return run.context.plan.policy.accept.covers(kServerCrashed.id, node);
+  });
   for (const auto& fault : faults) {
     if (fault.is_unavailable()) names.insert(fault.node);
   }
-  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (names.empty() && failed != nullptr && !failed->node.empty() &&
-      std::ranges::none_of(problems, &cluster::Diagnosis::is_about_links))
-    names.insert(failed->node);
+  if (outcome.failure && !outcome.failure->server.empty()) names.insert(outcome.failure->server);
   return {names.begin(), names.end()};
 }
 
@@ -152,6 +160,7 @@ void add_outages(Ending& ending, const cluster::Outages& outages) {
   using std::chrono::ceil;
   ending.longest_outage = ceil<base::milliseconds>(outages.longest);
   ending.is_outage_ongoing = outages.is_ongoing;
+  ending.outage_began_earlier = outages.began_earlier;
   ending.longest_leaderless = ceil<base::milliseconds>(outages.longest_leaderless);
   ending.leaderless_stream = outages.leaderless_stream;
   ending.unobserved = ceil<base::milliseconds>(outages.unobserved);
@@ -188,6 +197,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                                .stop_cleanup = base::wait_context().stop_cleanup,
                                .keep_alive = [this] { run_.leases.keep(); }});
   run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
+  run_.context.flows->remember_streams(state().before);
   platform::invalidate_cached_facts();
   auto outcome = work();
 
@@ -243,10 +253,8 @@ Result<Outcome> Runner::execute_steps() {
     if (is_pending) {
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
       if (is_ahead(state(), step.node, now) || has_current_template(step.node, now)) {
-        if (auto early = TRY(settle_node(run_,
-                                         step.node,
-                                         Intent::resume,
-                                         step.node + " was updated before the run reached it")))
+        if (auto early = TRY(incidents_.settle(
+                step.node, Intent::resume, step.node + " was updated before the run reached it")))
           return *std::move(early);
         if (state().done.contains(step.id)) continue;
       }
@@ -262,7 +270,8 @@ Result<EarlyOutcome> Runner::execute_or_handle_failure(const Step& step) {
   const auto done = execute(step);
   if (done && step.action == playbook::kVerify) verified_exits_ = state().exits.size();
   if (!done)
-    return incidents_.handle_failure(step, done.error(), run_.context.clock.now() - started);
+    return incidents_.handle_failure(
+        step, done.failure(), Attempt::first, run_.context.clock.now() - started);
   executed_.insert(step.id);
   return EarlyOutcome();
 }
@@ -312,7 +321,7 @@ Result<EarlyOutcome> Runner::stop_if_requested() {
   return EarlyOutcome();
 }
 
-Result<void> Runner::execute(const Step& step) {
+StepResult Runner::execute(const Step& step) {
   std::optional<platform::FactCacheScope> cached_facts;
   if (step.type().is_opaque()) {
     platform::invalidate_cached_facts();
@@ -340,7 +349,7 @@ Result<void> Runner::execute(const Step& step) {
 
 // Prepares a node's first change: waits until all other nodes are healthy (I1), checks the node,
 // and records its baseline.
-Result<void> Runner::prepare_change(const Step& step, const std::stop_token& stop) {
+StepResult Runner::prepare_change(const Step& step, const std::stop_token& stop) {
   // The fault may keep the other servers unhealthy. They are considered right before the stop.
   if (playbook::operation_of(state().steps).restarts_faulty_server) {
     TRY(run_.record_baseline(run_.context.poller.fetch(), {step.node}));
@@ -590,14 +599,17 @@ Result<Outcome> Runner::end(Outcome outcome) {
   // The run must not succeed if a server has crashed since the final verification (I37).
   if (const auto no_crash = run_.exits.check_no_crash();
       !no_crash && outcome.reason == Reason::succeeded)
-    outcome = Outcome::paused(Reason::step_failed, no_crash.error().what)
-                  .unless_accepted(no_crash.error().risks);
+    outcome = Outcome::paused(Reason::step_failed, no_crash.failure().error.what)
+                  .after(no_crash.failure());
 
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, faults, ending);
   const auto problems = can_diagnose ? find_problems(run_, now) : std::vector<cluster::Diagnosis>();
-  ending.faulty_servers = find_faulty_servers(run_, faults, problems);
+  ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
+  const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
+  ending.rollback_needs_repair =
+      std::ranges::any_of(faults, blocks) || std::ranges::any_of(problems, blocks);
   const auto outages = run_.context.flows->outages();
   add_outages(ending, outages);
 
@@ -610,12 +622,12 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                     {.reason = outcome.reason,
                                      .risks = outcome.risks,
                                      .stalls = run_.context.flows->stalls(),
-                                     .lag = run_.steps.lag(),
+                                     .lag = outcome.failure ? outcome.failure->lag : gates::Lag(),
                                      .faults = faults,
                                      .problems = problems,
                                      .outages = outages,
                                      .now = now,
-                                     .kept_for_quorum = run_.kept_for_quorum,
+                                     .kept_for_quorum = outcome.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});
     ending.follow_ups = clean_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.follow_ups));

@@ -57,8 +57,8 @@ class Runner {
   bool has_current_template(const std::string& node, const cluster::Snapshot& now) const;
   base::Result<bool> update_node_order(const playbook::Step& next, const cluster::Snapshot& now);
   base::Result<EarlyOutcome> execute_or_handle_failure(const playbook::Step& step);
-  base::Result<void> execute(const playbook::Step& step);
-  base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);
+  StepResult execute(const playbook::Step& step);
+  StepResult prepare_change(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> renew_baseline(const playbook::Step& step);
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;

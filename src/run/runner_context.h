@@ -22,9 +22,6 @@ namespace run {
 
 class ConsumerRecovery;
 
-// Waits until the gate passes. Returns an error if it times out or cannot pass.
-using WaitAtGate = std::function<base::Result<void>(const gates::GateRequest&)>;
-
 // The runner's dependencies. All of them must outlive the runner.
 struct RunnerContext {
   const plan::Plan& plan;
@@ -35,7 +32,7 @@ struct RunnerContext {
   cluster::Poller& poller;
   base::Clock& clock;
   // Blocks until a health gate passes. Normally wraps GateWaiter::wait().
-  WaitAtGate wait_at_gate;
+  std::function<gates::GateResult(const gates::GateRequest&)> wait_at_gate;
   // Inspects a node to determine what its server is running. Normally wraps observe_node() in
   // rollback_checks.h.
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;

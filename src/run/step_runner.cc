@@ -81,9 +81,8 @@ std::string last_restarted(const RunState& state) {
   return members.empty() ? "" : members.back();
 }
 
-// Returns whether the step makes a server run the new version or config.
-bool applies_change(const playbook::Step& step) {
-  return step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config;
+Failure cannot_rejoin(const gates::Lag& lag) {
+  return {{ErrorCode::timeout, lag.describe()}, Evidence::cannot_rejoin, lag.node};
 }
 
 // Describes a health gate whose conditions are all met. Before a node is restarted, its gates
@@ -115,6 +114,10 @@ Result<bool> can_ignore_unready_peers(const RunnerContext& context, const std::s
 
 }  // namespace
 
+bool applies_change(const playbook::Step& step) {
+  return step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config;
+}
+
 Result<const actions::Action*> StepRunner::find_action(const playbook::Step& step) const {
   for (const auto& action : context_.actions) {
     if (action.name == step.action) return &action;
@@ -122,60 +125,77 @@ Result<const actions::Action*> StepRunner::find_action(const playbook::Step& ste
   return Error(ErrorCode::not_found, fmt::format("unknown action '{}'", step.action));
 }
 
-actions::Context StepRunner::action_context(const playbook::Step& step,
-                                            const std::stop_token& stop) {
-  return {.plan = context_.plan,
-          .step = step,
-          .before = recorder_.state().before,
-          .executors = context_.executors,
-          .poller = context_.poller,
-          .clock = context_.clock,
-          .stop = stop,
-          .run_id = recorder_.run(),
-          .temp_node_expected = recorder_.state().has_temp_node(),
-          .has_node_failed = recorder_.state().phase_of(step.node) == NodePhase::recovering,
-          .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
-          .report_conditions =
-              [this, &step](const auto& results) {
-                report_conditions(step, results, gates::main_cause(results).text);
-              },
-          .record_findings =
-              [this, &step](const findings::Findings& found) {
-                if (found.empty()) return;
-                const auto recorded = recorder_.record(
-                    {.step = step.id, .node = step.node, .data = FindingsRecorded{found}});
-                if (!recorded) base::log::warn("{}", recorded.error().what);
-              },
-          .wait_until_safe_to_stop =
-              [this, &step, stop] { return wait_until_safe_to_stop(step, stop); },
-          .expect_exit = [this](const std::string& node) { return exits_.expect_exit(node); },
-          .may_have_unexpected_restart =
-              [this] {
-                const auto& state = recorder_.state();
-                return !exits_.update(context_.poller.cached()) || !state.exits.empty() ||
-                       state.may_have_missed_exit;
-              },
-          .on_evidence =
-              [this, &step] {
-                if (applies_change(step)) attempt_.evidence = Evidence::change_rejected;
-              },
-          .steps = &recorder_.state().steps,
-          .run_directory = recorder_.directory(),
-          .scaled = recorder_.state().scaled,
-          .record_scaled = [this, &step](const actions::ScaledGroups& scaled) -> Result<void> {
-            TRY(recorder_.record({.data = ReplicasRecorded{scaled}}));
-            return guard_.before_effect(step);
-          },
-          .found = &recorder_.state().findings,
-          .canary = context_.canary,
-          .record_eviction_safety =
-              [this, &step](bool is_safe, const std::string& text) {
-                return recorder_.record({.step = step.id,
-                                         .node = step.node,
-                                         .text = text,
-                                         .data = EvictionSafetyChanged{is_safe}});
-              }};
-}
+// The context of an action, and the services that it refers to.
+class StepRunner::ActionCall final : actions::RunServices {
+ public:
+  ActionCall(StepRunner& runner, const playbook::Step& step, const std::stop_token& stop)
+      : context{.plan = runner.context_.plan,
+                .step = step,
+                .before = runner.recorder_.state().before,
+                .executors = runner.context_.executors,
+                .poller = runner.context_.poller,
+                .clock = runner.context_.clock,
+                .run = *this,
+                .stop = stop,
+                .run_id = runner.recorder_.run()},
+        runner_(runner) {
+    const auto& state = runner.recorder_.state();
+    context.temp_node_expected = state.has_temp_node();
+    context.has_node_failed = state.phase_of(step.node) == NodePhase::recovering;
+    context.add_note = [&runner](const std::string& note) {
+      runner.attempt_.notes.push_back(note);
+    };
+    context.steps = &state.steps;
+    context.run_directory = runner.recorder_.directory();
+    context.scaled = state.scaled;
+    context.found = &state.findings;
+    context.canary = runner.context_.canary;
+  }
+
+  actions::Context context;
+
+ private:
+  StepResult wait_until_safe_to_stop() override {
+    return runner_.wait_until_safe_to_stop(context.step, context.stop);
+  }
+
+  Result<void> expect_exit(const std::string& node) override {
+    return runner_.exits_.expect_exit(node);
+  }
+
+  bool may_have_unexpected_restart() override {
+    const auto& state = runner_.recorder_.state();
+    return !runner_.exits_.update(context.poller.cached()) || !state.exits.empty() ||
+           state.may_have_missed_exit;
+  }
+
+  void report_conditions(const std::vector<gates::ConditionResult>& results) override {
+    runner_.report_conditions(context.step, results, gates::main_cause(results).text);
+  }
+
+  void record_findings(const findings::Findings& found) override {
+    if (found.empty()) return;
+    if (const auto recorded = record(FindingsRecorded{found}); !recorded)
+      base::log::warn("{}", recorded.error().what);
+  }
+
+  Result<void> record_scaled(const actions::ScaledGroups& scaled) override {
+    TRY(runner_.recorder_.record({.data = ReplicasRecorded{scaled}}));
+    return runner_.guard_.before_effect(context.step);
+  }
+
+  Result<void> record_eviction_safety(bool is_safe, const std::string& text) override {
+    return record(EvictionSafetyChanged{is_safe}, text);
+  }
+
+  Result<void> record(EventData data, const std::string& text = {}) {
+    const auto& step = context.step;
+    return runner_.recorder_.record(
+        {.step = step.id, .node = step.node, .text = text, .data = std::move(data)});
+  }
+
+  StepRunner& runner_;
+};
 
 void StepRunner::report_progress(const playbook::Step& step,
                                  std::string text,
@@ -211,30 +231,30 @@ void StepRunner::report_conditions(const playbook::Step& step,
 
 // Finds out whether the step has failed because the server that it started has exited. If so, adds
 // the exit status to `failure`. An eviction, a reboot or an operator's restart is no evidence.
-Result<void> StepRunner::check_started_server(const playbook::Step& step, Error& failure) {
-  if (!step.type().restarts_member() || attempt_.evidence == Evidence::none || !attempt_.started)
-    return {};
+Result<void> StepRunner::check_started_server(const playbook::Step& step, Failure& failure) {
+  if (!step.type().restarts_member() || failure.server != step.node || !attempt_.started) return {};
   if (const auto runs = context_.executors.at(step.node)->runs(*attempt_.started); !runs || *runs)
     return {};
   const auto exit =
       TRY(exits_.record_exit_of_started(step.node, *attempt_.started, !step.is_undo()));
   const bool is_evidence =
       ServerExited{.exit = exit, .was_changed = true}.is_evidence_against_change();
-  attempt_.evidence = is_evidence ? Evidence::exited : Evidence::none;
-  if (!exit.status.empty())
-    failure.what.insert(std::min(failure.what.find(';'), failure.what.size()),
-                        " (" + exit.status + ")");
+  failure.evidence = is_evidence ? Evidence::exited : Evidence::none;
+  if (!is_evidence) failure.server.clear();
+  if (auto& what = failure.error.what; !exit.status.empty())
+    what.insert(std::min(what.find(';'), what.size()), " (" + exit.status + ")");
   return {};
 }
 
-Result<void> StepRunner::check_no_crash(const playbook::Step& step) {
+StepResult StepRunner::check_no_crash(const playbook::Step& step) {
   TRY(exits_.update(context_.poller.cached()));
-  return step.is_undo() ? Result<void>() : exits_.check_no_crash();
+  return step.is_undo() ? StepResult() : exits_.check_no_crash();
 }
 
-Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
+StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
   const auto* action = TRY(find_action(step));
-  auto context = action_context(step, stop);
+  ActionCall call(*this, step, stop);
+  auto& context = call.context;
   if (guard_.deadline && step.type().is_best_effort() && !step.is_undo())
     context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinBestEffortTime);
   TRY(actions::avoid_damaged_leaders(context));
@@ -250,28 +270,32 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
   return {};
 }
 
-// Returns a function that reports whether the server started by the step has exited; nullptr for
-// steps that start none. The first check is delayed, because the server was running a moment ago.
-std::function<std::string()> StepRunner::exit_of_started_server(const playbook::Step& step) {
+// Returns a check that fails once the server started by the step has exited. Its first request is
+// delayed, because the server was running a moment ago.
+StepRunner::Check StepRunner::watch_started_server(const playbook::Step& step) {
   const auto at = context_.executors.find(step.node);
-  if (!step.type().starts_server() || at == context_.executors.end()) return nullptr;
-  auto* executor = at->second.get();
-  return [this, executor, running = attempt_.started, checked = context_.clock.now()]() mutable {
-    if (context_.clock.now() - checked < kServerCheckInterval) return std::string();
+  if (!step.type().starts_server() || at == context_.executors.end())
+    return [] { return StepResult(); };
+  return [this,
+          &step,
+          executor = at->second.get(),
+          running = attempt_.started,
+          checked = context_.clock.now()]() mutable -> StepResult {
+    if (context_.clock.now() - checked < kServerCheckInterval) return {};
     checked = context_.clock.now();
     if (!running) {
       platform::invalidate_cached_facts();
       const auto facts = executor->facts();
-      if (!facts) return std::string();
+      if (!facts) return {};
       if (facts->running) running = facts->running->id;
     }
     const auto runs = running ? executor->runs(*running) : Result<bool>(false);
-    if (!runs || *runs) return std::string();
+    if (!runs || *runs) return {};
     attempt_.started = running;
-    attempt_.start_failed = true;
-    attempt_.evidence = Evidence::exited;
-    return "the server exited" +
-           platform::last_output_of(*executor, running.value_or(base::ProcessId()));
+    const auto output = platform::last_output_of(*executor, running.value_or(base::ProcessId()));
+    Failure exited({ErrorCode::io, "the server exited" + output}, Evidence::exited, step.node);
+    exited.progress = Progress::start_failed;
+    return exited;
   };
 }
 
@@ -283,16 +307,17 @@ bool StepRunner::expects_short_outage(const std::string& node) const {
           std::ranges::none_of(steps.list, playbook::is_access_only));
 }
 
-Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
-                                      const std::stop_token& stop,
-                                      const std::function<std::string()>& find_failure) {
+// Only the step's own gate has an `own_check`.
+StepResult StepRunner::wait_at_gate(const playbook::Step& step,
+                                    const std::stop_token& stop,
+                                    const Check& own_check) {
   if (!step.gate) return {};
   const auto& state = recorder_.state();
   auto plan = context_.plan;
   plan.policy.accept.add_all(risks_of_split(state));
   if (expects_short_outage(step.node)) plan.policy.accept.add(cluster::kStreamOffline.id);
 
-  lag_ = {};
+  gates::Lag lag;
   gates::RecoveryWatch recovery;
   const auto on_results = [&, restarted = last_restarted(state)](const auto& results,
                                                                  const std::string& cause) {
@@ -303,48 +328,56 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
     } else {
       report_conditions(step, results, cause);
     }
-    lag_ = recovery.lag_of(restarted);
-    if (is_met || continues_through_split(plan)) lag_ = {};
+    lag = recovery.lag_of(restarted);
+    if (is_met || continues_through_split(plan, lag)) lag = {};
   };
 
-  // A server that has been restarted gets its verdict even if another one has crashed.
-  const bool follows_restart = step.type().restarts_member() && find_failure;
-  Result<void> no_crash;
-  const auto find_any_failure = [&, started = context_.clock.now()] {
-    if (const auto checked = check_no_crash(step); !checked && !follows_restart)
-      return (no_crash = checked).error().what;
+  const auto check = [&, started = context_.clock.now()]() -> StepResult {
+    // A server that has been restarted gets its verdict even if another one has crashed.
+    if (auto no_crash = check_no_crash(step);
+        !no_crash && !(own_check && step.type().restarts_member()))
+      return no_crash;
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kTimeout)
-      return tunnels.failure;
-    if (lag_.cannot_rejoin() && lag_.without_progress >= gates::kMaxTimeWithoutProgress)
-      return lag_.describe();
-    return find_failure ? find_failure() : std::string();
+      return Error(ErrorCode::io, tunnels.failure);
+    if (lag.cannot_rejoin() && lag.without_progress >= gates::kMaxTimeWithoutProgress)
+      return cannot_rejoin(lag);
+    return own_check ? own_check() : StepResult();
   };
 
-  auto passed = context_.wait_at_gate({.plan = plan,
-                                       .step = step,
-                                       .before = state.before,
-                                       .temp_node_expected = state.has_temp_node() &&
-                                                             !step.type().removes_temp_node() &&
-                                                             !step.type().maintains_host,
-                                       .stop = stop,
-                                       .on_results = on_results,
-                                       .find_failure = find_any_failure,
-                                       .last_change = last_change_,
-                                       .recovery = &recovery});
-
-  attempt_.has_gate_failed = !passed;
+  StepResult passed;
+  const auto result = context_.wait_at_gate(
+      {.plan = plan,
+       .step = step,
+       .before = state.before,
+       .temp_node_expected =
+           state.has_temp_node() && !step.type().removes_temp_node() && !step.type().maintains_host,
+       .stop = stop,
+       .on_results = on_results,
+       .find_failure = [&] { return (passed = check()) ? "" : passed.failure().error.what; },
+       .last_change = last_change_,
+       .recovery = &recovery});
   platform::invalidate_cached_facts();
-  TRY(no_crash);
-  if (passed || passed.error().code != ErrorCode::timeout || !lag_.cannot_rejoin()) return passed;
-  return Error(ErrorCode::timeout, lag_.describe());
+
+  if (passed) passed = result.status(*step.gate);
+  if (passed) return {};
+  auto& failure = passed.failure();
+  if (failure.error.code == ErrorCode::timeout && lag.cannot_rejoin()) {
+    failure = cannot_rejoin(lag);
+  } else if (failure.error.code == ErrorCode::timeout && result.blames_change && own_check &&
+             applies_change(step)) {
+    failure = {failure.error, Evidence::failed_health_check, step.node};
+  }
+  failure.has_waited = true;
+  failure.lag = lag;
+  return passed;
 }
 
 // If the run may continue through a replica split, adds the risks that health gates should ignore
 // to the plan.
-bool StepRunner::continues_through_split(plan::Plan& plan) {
-  if (!lag_.is_stuck() || !lag_.is_only_cut_off) return false;
-  const auto splits = note_split(recorder_.state(), lag_);
+bool StepRunner::continues_through_split(plan::Plan& plan, const gates::Lag& lag) {
+  if (!lag.is_stuck() || !lag.is_only_cut_off) return false;
+  const auto splits = note_split(recorder_.state(), lag);
   if (splits.empty() || !recorder_.record({.data = FindingsRecorded{splits}})) return false;
   plan.policy.accept.add_all(risks_of_split(recorder_.state()));
   return true;
@@ -354,7 +387,8 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
                                         const std::vector<cluster::Stall>& stalls,
                                         const std::stop_token& stop) {
   constexpr auto kTimeout = std::chrono::seconds(10);
-  auto context = action_context(step, stop);
+  ActionCall call(*this, step, stop);
+  auto& context = call.context;
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
 
   cluster::LeaderMoves moves;
@@ -378,7 +412,8 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
 Result<void> StepRunner::resume_copies(const playbook::Step& step,
                                        const actions::GroupKeys& streams,
                                        const std::stop_token& stop) {
-  auto context = action_context(step, stop);
+  ActionCall call(*this, step, stop);
+  auto& context = call.context;
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   context.add_note = [&](const std::string& note) { report_progress(step, note); };
   return actions::run_best_effort(
@@ -387,9 +422,9 @@ Result<void> StepRunner::resume_copies(const playbook::Step& step,
                 }});
 }
 
-Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
-                                              base::nanoseconds stable_for,
-                                              const std::stop_token& stop) {
+StepResult StepRunner::wait_for_other_nodes(const playbook::Step& step,
+                                            base::nanoseconds stable_for,
+                                            const std::stop_token& stop) {
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
                 .conditions = {kOtherNodesHealthy},
@@ -405,18 +440,21 @@ Result<void> StepRunner::wait_for_quorum_without_node(const playbook::Step& step
                 .conditions = {gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},
                 .stable_for = {},
                 .timeout = std::min(gates::kGracePeriod, context_.plan.policy.gates.timeout)};
-  return context_.wait_at_gate({.plan = context_.plan,
-                                .step = check,
-                                .before = recorder_.state().before,
-                                .stop = stop,
-                                .on_results = [&](const auto&, const std::string& cause) {
-                                  if (!cause.empty()) report_progress(step, cause);
-                                }});
+  return context_
+      .wait_at_gate({.plan = context_.plan,
+                     .step = check,
+                     .before = recorder_.state().before,
+                     .stop = stop,
+                     .on_results =
+                         [&](const auto&, const std::string& cause) {
+                           if (!cause.empty()) report_progress(step, cause);
+                         }})
+      .status(*check.gate);
 }
 
-Result<void> StepRunner::wait_for_recovery(const playbook::Step& step,
-                                           base::nanoseconds timeout,
-                                           const std::stop_token& stop) {
+StepResult StepRunner::wait_for_recovery(const playbook::Step& step,
+                                         base::nanoseconds timeout,
+                                         const std::stop_token& stop) {
   playbook::Step check{.id = step.id, .action = playbook::kWait, .node = {}, .args = step.args};
   check.gate = {.name = "recovered",
                 .conditions = {"healthz-ok"},
@@ -427,7 +465,8 @@ Result<void> StepRunner::wait_for_recovery(const playbook::Step& step,
 
 Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
                                               const std::stop_token& stop) {
-  auto context = action_context(step, stop);
+  ActionCall call(*this, step, stop);
+  auto& context = call.context;
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto& executor = *context_.executors.at(step.node);
   std::string unready;
@@ -447,8 +486,8 @@ Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
 // Repeats the gates that the node's earlier steps passed, such as safe-to-stop, because draining
 // may have taken a long time. Skipped when recovering a failed node, whose quorum check is part of
 // that decision (incident.h).
-Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
-                                                 const std::stop_token& stop) {
+StepResult StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
+                                               const std::stop_token& stop) {
   const auto& state = recorder_.state();
   if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back)
     return exits_.expect_exit(step.node);
@@ -489,7 +528,10 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
 
   auto passed = wait_at_gate(check, stop);
   if (passed) passed = check_no_crash(step);
-  if (!passed) return std::move(passed).error().in(step.node + " was not stopped");
+  if (!passed) {
+    passed.failure().error.what.insert(0, step.node + " was not stopped: ");
+    return passed;
+  }
   TRY(record_data_at_stop(step.node));
   TRY(guard_.before_effect(step));
   return exits_.expect_exit(step.node);
@@ -509,45 +551,37 @@ Result<void> StepRunner::record_data_at_stop(const std::string& node) {
   return recorder_.record({.data = BaselineRecorded{std::move(baseline)}});
 }
 
-Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::stop_token& stop) {
+StepResult StepRunner::apply_and_wait(const playbook::Step& step, const std::stop_token& stop) {
   attempt_ = {};
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
   if (step.type().needs_leases() && !step.type().changes_only_files())
     last_change_ = context_.clock.now();
   if (!applied) platform::invalidate_cached_facts();
-  // Executors report a process that they could not run as an I/O error.
-  attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
   if (applied) applied = wait_at_own_gate(step, stop);
-  if (applied) return {};
-  auto failure = std::move(applied).error();
-  TRY(check_started_server(step, failure));
-  return failure;
+  if (!applied) TRY(check_started_server(step, applied.failure()));
+  return applied;
 }
 
 // Ends the wait early if the started server exits, or if the action finds why the gate cannot pass.
-Result<void> StepRunner::wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop) {
+StepResult StepRunner::wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop) {
   const auto* action = TRY(find_action(step));
-  const auto find_exit = exit_of_started_server(step);
-  Result<void> diagnosis;
+  const auto check_server_runs = watch_started_server(step);
   auto diagnosed_at = context_.clock.now();
-  auto passed = wait_at_gate(step, stop, [&] {
+  auto passed = wait_at_gate(step, stop, [&]() -> StepResult {
     if (action->diagnose && context_.clock.now() - diagnosed_at >= kDiagnosisInterval) {
-      auto context = action_context(step, stop);
-      diagnosis = action->diagnose(context);
+      ActionCall call(*this, step, stop);
+      TRY(action->diagnose(call.context));
       diagnosed_at = context_.clock.now();
     }
-    if (!diagnosis) return diagnosis.error().what;
-    return find_exit ? find_exit() : std::string();
+    return check_server_runs();
   });
-  if (!diagnosis) return diagnosis;
-  if (!passed && passed.error().code == ErrorCode::refused && applies_change(step) &&
-      !is_crash(passed.error()))
-    attempt_.evidence = Evidence::failed_health_check;
+  if (!passed && passed.failure().progress == Progress::incomplete)
+    passed.failure().progress = Progress::applied;
   return passed;
 }
 
-Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
+StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
   TRY(find_action(step));
   base::log::info("{}: started", step.id);
   last_progress_.clear();
@@ -561,8 +595,9 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
 
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto done = apply_and_wait(step, stop);
-  if (!done && attempt_.start_failed && step.type().restarts_member() && !step.is_undo()) {
-    report_progress(step, done.error().what + "; retrying the start");
+  if (!done && done.failure().progress == Progress::start_failed && step.type().restarts_member() &&
+      !step.is_undo()) {
+    report_progress(step, done.failure().error.what + "; retrying the start");
     const bool is_recorded = attempt_.started.has_value();
     done = apply_and_wait(step, stop);
     if (done && !is_recorded) TRY(exits_.record_exit_of_started(step.node, {}, true));
@@ -576,9 +611,10 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
     // Record the last poll: the error has only the main cause, and progress events are
     // rate-limited.
     const auto& wait = attempt_.last_wait;
-    if (!wait.text.empty() && done.error().what.find(wait.text) != std::string::npos)
+    if (!wait.text.empty() && done.failure().error.what.find(wait.text) != std::string::npos)
       static_cast<void>(recorder_.record(wait));
-    return with_notes(done.error());
+    add_notes(done.failure().error);
+    return done;
   }
   return recorder_.record({.step = step.id,
                            .node = step.node,
@@ -586,11 +622,10 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
                            .data = StepFinished{attempt_.verdict}});
 }
 
-Error StepRunner::with_notes(Error error) const {
+void StepRunner::add_notes(Error& error) const {
   const auto* separator = error.what.find('\n') == std::string::npos ? "; " : "\n";
   for (const auto& note : attempt_.notes)
     error.what += separator + note;
-  return error;
 }
 
 }  // namespace run

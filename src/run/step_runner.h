@@ -4,7 +4,6 @@
 #include "actions/common/best_effort.h"
 #include "gates/recovery_watch.h"
 #include "run/exit_watch.h"
-#include "run/failure_policy.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
 
@@ -16,6 +15,12 @@
 #include <vector>
 
 namespace run {
+
+using actions::Failure;
+using actions::StepResult;
+
+// Returns whether the step makes a server run the new version or config.
+bool applies_change(const playbook::Step& step);
 
 // Executes one step: journals the intent, checks whether the change is already applied, applies it,
 // waits at the health gate, and journals the result.
@@ -42,7 +47,7 @@ class StepRunner {
 
   // Executes the step. On failure the step remains started but unfinished, and the caller decides
   // how to proceed. Canceled by `stop`. Also fails if the journal cannot be written.
-  base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
+  StepResult execute(const playbook::Step& step, const std::stop_token& stop);
 
   // Waits until the platform (such as Kubernetes) reports that the other servers are ready for
   // client traffic, so that the server targeted by `step` can be stopped safely.
@@ -50,17 +55,16 @@ class StepRunner {
 
   // Waits until fresh samples show that all other nodes have been healthy for `stable_for`. Called
   // before a node is stopped (invariant I1).
-  base::Result<void> wait_for_other_nodes(const playbook::Step& step,
-                                          base::nanoseconds stable_for,
-                                          const std::stop_token& stop);
+  StepResult wait_for_other_nodes(const playbook::Step& step,
+                                  base::nanoseconds stable_for,
+                                  const std::stop_token& stop);
 
   // Waits until every server is healthy. Gives up after `timeout` without progress.
-  base::Result<void> wait_for_recovery(const playbook::Step& step,
-                                       base::nanoseconds timeout,
-                                       const std::stop_token& stop);
+  StepResult wait_for_recovery(const playbook::Step& step,
+                               base::nanoseconds timeout,
+                               const std::stop_token& stop);
 
-  // Waits briefly until every Raft group would keep its quorum without the step's server. Does not
-  // affect evidence() and lag().
+  // Waits briefly until every Raft group would keep its quorum without the step's server.
   base::Result<void> wait_for_quorum_without_node(const playbook::Step& step,
                                                   const std::stop_token& stop);
 
@@ -76,24 +80,13 @@ class StepRunner {
                                    const actions::GroupKeys& streams,
                                    const std::stop_token& stop);
 
-  // Returns the Raft groups that the restarted server had not rejoined when the last health gate
-  // ended.
-  const gates::Lag& lag() const { return lag_; }
-
-  // These describe the latest failure: what it showed about the change, and whether it was a gate.
-  Evidence evidence() const {
-    return lag_.cannot_rejoin() ? Evidence::cannot_rejoin : attempt_.evidence;
-  }
-
-  bool has_gate_failed() const { return attempt_.has_gate_failed; }
-
-  // Forgets the latest failure. Called before the checks that precede a step.
-  void begin_attempt() { attempt_ = {}; }
-
   // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:
+  class ActionCall;
+  using Check = std::function<StepResult()>;  // a failure ends the wait at a gate
+
   void report_conditions(const playbook::Step& step,
                          const std::vector<gates::ConditionResult>& results,
                          const std::string& cause);
@@ -103,36 +96,30 @@ class StepRunner {
     std::vector<std::string> notes;
     std::optional<actions::ReconnectVerdict> verdict;
     std::optional<base::ProcessId> started;  // the server process that the step started
-    bool start_failed = false;               // the server could not be run, or has exited
-    Evidence evidence = Evidence::none;
-    bool has_gate_failed = false;
-    Event last_wait = {};  // last gate results; no text if all were met
+    Event last_wait = {};                    // last gate results; no text if all were met
   };
 
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
-  actions::Context action_context(const playbook::Step& step, const std::stop_token& stop);
-  base::Result<void> apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
-  base::Result<void> check_started_server(const playbook::Step& step, base::Error& failure);
-  base::Result<void> check_no_crash(const playbook::Step& step);
-  base::Error with_notes(base::Error error) const;
-  base::Result<void> apply(const playbook::Step& step, const std::stop_token& stop);
-  base::Result<void> wait_at_gate(const playbook::Step& step,
-                                  const std::stop_token& stop,
-                                  const std::function<std::string()>& find_failure = nullptr);
-  base::Result<void> wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop);
+  StepResult apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
+  base::Result<void> check_started_server(const playbook::Step& step, Failure& failure);
+  StepResult check_no_crash(const playbook::Step& step);
+  void add_notes(base::Error& error) const;
+  StepResult apply(const playbook::Step& step, const std::stop_token& stop);
+  StepResult wait_at_gate(const playbook::Step& step,
+                          const std::stop_token& stop,
+                          const Check& own_check = nullptr);
+  StepResult wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop);
   bool expects_short_outage(const std::string& node) const;
-  bool continues_through_split(plan::Plan& plan);
-  base::Result<void> wait_until_safe_to_stop(const playbook::Step& step,
-                                             const std::stop_token& stop);
+  bool continues_through_split(plan::Plan& plan, const gates::Lag& lag);
+  StepResult wait_until_safe_to_stop(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> record_data_at_stop(const std::string& node);
-  std::function<std::string()> exit_of_started_server(const playbook::Step& step);
+  Check watch_started_server(const playbook::Step& step);
 
   RunnerContext& context_;
   Recorder& recorder_;
   ExitWatch& exits_;
   const Guard guard_;
   Attempt attempt_;
-  gates::Lag lag_;
   std::optional<base::Time> last_change_;  // when natsctl last changed the cluster
   std::mutex progress_mutex_;              // parallel steps report progress from several threads
   std::string last_progress_;

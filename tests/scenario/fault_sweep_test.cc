@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Injects each fault at each step of each operation. Besides the invariants of every scenario, it asserts that
-// each command that natsctl suggests works once the fault is gone. A failure prints its scenario.
+// each command that natsctl suggests works once its stated condition holds. A failure prints its scenario.
 // SWEEP_STEP=A/restart-node selects one step, and SWEEP_VICTIMS=B one server.
 #include "base/environment.h"
 #include "base/text.h"
@@ -54,14 +54,26 @@ const Job kReplace{
     "expect A down\nexpect B,C,D unrestarted",
     "A"};
 
-// Returns the commands of the lines such as "To continue: natsctl resume 1".
-Lines suggested_commands(const std::string& output) {
-  Lines commands;
-  for (const auto& line : base::split(output, '\n')) {
-    if (const auto at = line.find(" natsctl "); line.starts_with("To ") && at != std::string::npos)
-      commands.push_back(line.substr(at + 1));
+struct Suggestion {
+  std::string label;  // "To continue once fixed:"
+  std::string command;
+
+  bool has_condition() const {
+    return label.find(" once ") != std::string::npos || label.starts_with("To keep waiting") ||
+           label.starts_with("To accept");
   }
-  return commands;
+};
+
+// A long command follows on the next line. The commands that cure a server leave the run unfinished,
+// and have scenarios of their own.
+std::vector<Suggestion> find_suggestions(const std::string& output) {
+  std::vector<Suggestion> found;
+  for (const auto& line : base::split(base::replace_all(output, ":\n  ", ": "), '\n')) {
+    const auto at = line.find(" natsctl ");
+    if (line.starts_with("To ") && !line.starts_with("To restart ") && at != std::string::npos)
+      found.push_back({line.substr(0, at), line.substr(at + 1)});
+  }
+  return found;
 }
 
 std::string server_of(const Job& job, const std::string& step) {
@@ -77,9 +89,20 @@ class Trial {
   Trial(const Job& job, const std::string& step, const std::string& fault, std::string victim)
       : job_(job), server_(std::move(victim)) {
     play(job.setup);
-    for (const auto& event : base::split(base::replace_all(fault, "SERVER", server_), ';'))
+    const auto events = base::replace_all(fault, "PEER", server_ == "A" ? "C" : "A");
+    for (const auto& event : base::split(base::replace_all(events, "SERVER", server_), ';'))
       play("at " + step + ": " + event);
     play("$ " + job.command);
+
+    INFO(transcript_);
+    const bool is_route_cut = !scenario_.world().hosts.at(server_).cut_off_from.empty();
+    for (const auto& [name, host] : scenario_.world().hosts) {
+      if (name != server_ || is_route_cut)
+        CHECK_MESSAGE(last().output.find("✗ " + name) == std::string::npos,
+                      "I38: ",
+                      name,
+                      " is marked as failed");
+    }
   }
 
   const Scenario::Outcome& last() const { return scenario_.last(); }
@@ -93,7 +116,7 @@ class Trial {
   void check_other_servers() {
     INFO(transcript_);
     for (const auto& [name, host] : scenario_.world().hosts) {
-      if (name != server_ && !host.is_temporary)
+      if ((name != server_ || !host.cut_off_from.empty()) && !host.is_temporary)
         CHECK_MESSAGE(std::ssize(host.starts) + host.reloads <= 1, "I38: ", name, " was reverted");
     }
   }
@@ -107,16 +130,25 @@ class Trial {
       return last().output.find(server_ + " " + text) != std::string::npos;
     };
     CHECK((says("crashed") || says("is down") || says("cannot reach any other server") ||
-           says("has disabled JetStream")));
+           says("has disabled JetStream") ||
+           last().output.find(" has no route to ") != std::string::npos ||
+           last().output.find("cannot open the sky") != std::string::npos));
     const auto& host = scenario_.world().hosts.at(server_);
     const bool has_crashed_once = host.is_supervised && host.crashing_version.empty();
     if (has_crashed_once && job_.command == kUpgrade.command)
       CHECK(says("crashed (SIGKILL) on 2.14.5"));
   }
 
-  // Removes the fault, and does what natsctl has suggested.
-  void follow(const std::string& command) {
-    play(server_ + " recovers\nwait 1m\nanswer y\n$ " + command + "\nexpect exit 0\nexpect T down");
+  // Does what natsctl has suggested, and removes the fault first if that is the condition.
+  void follow(const Suggestion& suggestion) {
+    const auto& command = suggestion.command;
+    if (suggestion.has_condition()) play(server_ + " recovers\nwait 1m");
+    play("answer y\n$ " + command + "\nexpect exit 0");
+    const auto names = [&](const char* leftover) {
+      return !suggestion.has_condition() && last().output.find(leftover) != std::string::npos;
+    };
+    if (!names("T is still running")) play("expect T down");
+    if (names("could not be removed")) return;
     // What a run names as left over stays on record for the next one (I16).
     if (last().output.find("Additional replicas remain") == std::string::npos)
       play("expect B,C unlocked");
@@ -169,14 +201,14 @@ void try_failure(
   for (std::size_t choice = 0, count = 1; choice < count; ++choice) {
     Trial trial(job, step, fault, victim);
     if (choice == 0) check(trial);
-    const auto commands = suggested_commands(trial.last().output);
+    const auto commands = find_suggestions(trial.last().output);
     count = commands.size();
     if (trial.last().exit_code == 0) {
       trial.play(job.goal);
     } else if (commands.empty()) {
       // Only a run that has changed nothing may end without a suggestion.
       trial.play("expect exit 3\nexpect untouched");
-      trial.follow(job.command);
+      trial.follow({"To retry once fixed:", job.command});
     } else {
       trial.follow(commands[choice]);
     }
@@ -232,6 +264,9 @@ void sweep_failures_of_any_server(const Job& job, const std::string& fault, std:
   TEST_CASE(name ": any server is isolated") {                                   \
     sweep_failures_of_any_server(job, "SERVER is-isolated", 0);                  \
   }                                                                              \
+  TEST_CASE(name ": any server loses one route") {                               \
+    sweep_failures_of_any_server(job, "SERVER loses-route PEER", 2);             \
+  }                                                                              \
   TEST_CASE(name ": any server disables JetStream") {                            \
     sweep_failures_of_any_server(job, "SERVER disables-jetstream", 1);           \
   }
@@ -239,6 +274,26 @@ void sweep_failures_of_any_server(const Job& job, const std::string& fault, std:
 TEST_SUITE("fault sweep") {
   SWEEP("system: sweep of an upgrade", kUpgrade)
   SWEEP_ANY_SERVER("system: sweep of an upgrade", kUpgrade)
+
+  TEST_CASE("system: sweep of an upgrade: the new version does not start on one server") {
+    for (const auto* victim : {"A", "B", "C"})
+      try_failure(kUpgrade,
+                  "cluster/stage-release",
+                  "SERVER cannot-start 2.14.5",
+                  victim,
+                  [](Trial& trial) {
+                    trial.play("expect exit 5");
+                    trial.check_other_servers();
+                    trial.check_cause();
+                  });
+  }
+
+  TEST_CASE("system: sweep of an upgrade: the operator restarts a server before its turn") {
+    for (const auto* fault : {"SERVER restarts", "SERVER restarts-gracefully"}) {
+      for (const auto* step : {"B/wait", "B/step-down", "B/move-clients"})
+        Trial(kUpgrade, step, fault).play("expect exit 0\n" + kUpgrade.goal);
+    }
+  }
 
   TEST_CASE("system: sweep of an upgrade: a lagging or recovering server is waited for") {
     auto job = kUpgrade;

@@ -6,6 +6,7 @@
 #include "controller/leader_election.h"
 #include "platform/kubernetes/kubernetes_executor.h"
 #include "tests/scenario/simulation/simulation.h"
+#include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
@@ -231,13 +232,14 @@ struct ManagedSet {
   Json annotations = Json::object();
   std::vector<std::string> events;
   std::deque<ScriptedRun> runs;
+  support::TempDir state_dir;
   simulation::Simulation simulation;
   platform::Kubectl kubectl{plan::ExecutorSpec()};
   controller::Evictions evictions{10min};
   controller::Reconciler reconciler{
       kubectl,
       evictions,
-      {{}, "/nonexistent", {}, [this](std::vector<std::string> arguments) {
+      {{}, state_dir.path(), {}, [this](std::vector<std::string> arguments) {
          auto& list = arguments.front() == "status" ? health_checks : runs;
          list.push_back({std::move(arguments), {.servers = servers}, &list == &health_checks});
          return std::unique_ptr<controller::ChildRun>(std::make_unique<ScriptedChild>(list.back()));
@@ -366,6 +368,15 @@ TEST_SUITE("reconciler") {
     step();
     for (const auto& [key, value] : annotations.fields())
       CHECK_MESSAGE(value.is_null(), key);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a run never continues the journal of another version") {
+    const auto run = state_dir / "controller/nats/runs/20260101-000000-nats";
+    std::filesystem::create_directories(run);
+    change_template();
+    CHECK(runs.back().has("restart"));
+    CHECK_FALSE(std::filesystem::exists(run));
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: one run rolls out a new template") {

@@ -220,12 +220,14 @@ class ClientDrain {
     for (int moves = 0; instances.size() == 1 && instances.contains(node_); ++moves) {
       if (moves == kMaxCalloutMoves) {
         spared_.insert(instances.at(node_));
-        return refuse_unless_accepted(clients::kAuthCallout.at(
-            account,
-            fmt::format("The auth callout service keeps reconnecting to {}, and no instance is "
-                        "connected to another server.",
-                        node_),
-            "Connect an instance of the auth callout service to another server."));
+        return refuse_unless_accepted(
+            Evidence::inconclusive,
+            clients::kAuthCallout.at(
+                account,
+                fmt::format("The auth callout service keeps reconnecting to {}, and no instance is "
+                            "connected to another server.",
+                            node_),
+                "Connect an instance of the auth callout service to another server."));
       }
 
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::omit));
@@ -238,6 +240,7 @@ class ClientDrain {
       instances = TRY(wait_for_auth_callout(account));
       if (instances.empty()) {
         return refuse_unless_accepted(
+            Evidence::clients_missing,
             clients::kMissingClients.at(clients::application_of(service->client).name,
                                         "This auth callout service has not reconnected.",
                                         "Restart the service before you continue."));
@@ -260,9 +263,9 @@ class ClientDrain {
     return instances;
   }
 
-  Result<void> refuse_unless_accepted(const findings::Finding& risk) {
+  Result<void> refuse_unless_accepted(Evidence evidence, const findings::Finding& risk) {
     auto accepted = findings::refusal({risk}, context_.plan.policy.accept);
-    if (!accepted) result_.obstacle = accepted.error();
+    if (!accepted) result_.obstacle = Failure(accepted.error(), evidence);
     return accepted;
   }
 
@@ -584,23 +587,24 @@ bool is_behind_service(const Context& context, const plan::Node& node) {
          playbook::can_disconnect_clients(sample->varz->version);
 }
 
-Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node) {
+DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
-  if (!system) return false;
+  if (!system) return {};
   const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node.name);
   const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
   const bool can_drain =
       advertises && playbook::can_drain_in_batches(
                         context.plan.policy.drain, /*has_access=*/true, sample->varz->version);
-  const auto drained = can_drain ? drain_server(context, node, IfNotMoved::stop) : DrainResult();
-  if (drained.obstacle) return *drained.obstacle;
+  auto drained = can_drain ? drain_server(context, node, IfNotMoved::stop) : DrainResult();
+  if (drained.obstacle) return drained;
   add_drain_notes(context, drained);
   // Move natsctl's own connection away, so that a server with no other clients exits immediately.
   system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
-  return drained.needs_closed_port ||
-         (context.plan.policy.drain.adaptive && node.monitor && is_behind_service(context, node));
+  drained.needs_closed_port |=
+      context.plan.policy.drain.adaptive && node.monitor && is_behind_service(context, node);
+  return drained;
 }
 
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {

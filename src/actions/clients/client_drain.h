@@ -96,7 +96,7 @@ struct DrainResult {
   bool needs_closed_port = false;
   // Set if the server must not be stopped because its clients would be unable to authenticate on
   // other servers.
-  std::optional<base::Error> obstacle = {};
+  std::optional<Failure> obstacle = {};
 
   std::string text() const;  // "60 clients drained in 4 batches"
 };
@@ -129,13 +129,12 @@ bool is_behind_service(const Context& context, const plan::Node& node);
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. If the
 // drain policy is adaptive, the system account is available and the server runs 2.10 or later, also
 // moves clients, stopping as soon as one fails to reconnect elsewhere. Records the outcome in the
-// step's notes. Returns true if the remaining clients are best moved after the client port closes.
-// Fails if clients would be unable to authenticate on other servers.
+// step's notes.
 //
 // A server that advertises no other servers is not drained here. Its clients probably connect
 // through a load balancer, which keeps routing them back until the server enters lame duck mode and
 // fails its health check.
-base::Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node);
+DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node);
 
 // Moves the remaining clients off a server that is in lame duck mode. Gives up if any client
 // fails to reconnect elsewhere. Adds the outcome to the step's notes.

@@ -176,10 +176,11 @@ base::fs::path closed_port_file(const Context& context) {
   return context.run_directory / "needs-closed-port";
 }
 
-base::Result<void> stop_and_record(Context& context,
-                                   const plan::Node& node,
-                                   const platform::RunningServer& server,
-                                   DrainRecorder& recorder) {
+StepResult stop_and_record(Context& context,
+                           const plan::Node& node,
+                           const platform::RunningServer& server,
+                           const std::function<StepResult()>& confirm,
+                           DrainRecorder& recorder) {
   const bool is_evicted = TRY(facts_of(context, node)).is_restarting;
   StrandedClients stranded(context, node);
   GracePeriod grace(context, node.name);
@@ -187,7 +188,7 @@ base::Result<void> stop_and_record(Context& context,
   bool moves_rest = base::read_or_empty(closed_port_file(context)) == node.name;
 
   if (!is_evicted && !is_in_lame_duck_mode(server, node)) {
-    TRY(recorder.confirm_stop());
+    TRY(recorder.confirm_stop(confirm));
     if (has_no_routes(context, node.name)) return notify_and_stop(context, node, server.id, limit);
   }
   if (!is_evicted) TRY(enter_lame_duck_mode(context, node, server.id, limit));
@@ -214,17 +215,20 @@ bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Nod
   return !base::contains(server.listens, node.client.port);
 }
 
-base::Result<void> move_clients_away(Context& context, const plan::Node& node) {
+StepResult move_clients_away(Context& context, const plan::Node& node) {
   if (has_no_routes(context, node.name)) return {};
-  if (!TRY(drain_before_lame_duck(context, node))) return {};
+  const auto drained = drain_before_lame_duck(context, node);
+  if (drained.obstacle) return *drained.obstacle;
+  if (!drained.needs_closed_port) return {};
   return base::write_file(closed_port_file(context), node.name);
 }
 
-base::Result<void> stop_by_lame_duck_mode(Context& context,
-                                          const plan::Node& node,
-                                          const platform::RunningServer& server) {
+StepResult stop_by_lame_duck_mode(Context& context,
+                                  const plan::Node& node,
+                                  const platform::RunningServer& server,
+                                  const std::function<StepResult()>& confirm) {
   DrainRecorder recorder(context, node);
-  TRY(stop_and_record(context, node, server, recorder));
+  TRY(stop_and_record(context, node, server, confirm, recorder));
   recorder.finish();
   return {};
 }

@@ -16,7 +16,7 @@ bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Nod
 
 // Moves as many of the node's clients as possible to other servers before the node enters lame duck
 // mode (see client_drain.h).
-base::Result<void> move_clients_away(Context& context, const plan::Node& node);
+StepResult move_clients_away(Context& context, const plan::Node& node);
 
 // Checks that the server is safe to stop, puts it into lame duck mode (unless a Pod eviction
 // already has), and waits for it to exit. The platform (e.g. systemd or Kubernetes) then restarts
@@ -24,8 +24,10 @@ base::Result<void> move_clients_away(Context& context, const plan::Node& node);
 // - All clients have left.
 // - None of the disconnected clients can reach another server. They are waiting for this server to
 //   come back, and may stop retrying.
-base::Result<void> stop_by_lame_duck_mode(Context& context,
-                                          const plan::Node& node,
-                                          const platform::RunningServer& server);
+// `confirm` is passed to DrainRecorder::confirm_stop().
+StepResult stop_by_lame_duck_mode(Context& context,
+                                  const plan::Node& node,
+                                  const platform::RunningServer& server,
+                                  const std::function<StepResult()>& confirm = nullptr);
 
 }  // namespace actions

@@ -250,11 +250,11 @@ Result<void> expect_new_clients(const Context& context,
   return newest > previous ? record_clients_of(context, node, previous) : Result<void>();
 }
 
-Result<void> DrainRecorder::confirm_stop() {
+StepResult DrainRecorder::confirm_stop(const std::function<StepResult()>& wait) {
   if (const auto open = context_.poller.clients(node_.name))
     newest_client_ = max_connection_id(*open, 0);
   TRY(expect_reconnects(context_, node_.name));
-  TRY(context_.wait_until_safe_to_stop());
+  TRY(wait ? wait() : context_.run.wait_until_safe_to_stop());
   poll();
   return {};
 }
@@ -343,12 +343,13 @@ Result<void> wait_for_reconnects(const Context& context) {
   return auth_rejection_error(locked_out, expected.auth_callouts());
 }
 
-Result<void> refuse_if_clients_missing(const Context& context) {
+StepResult refuse_if_clients_missing(const Context& context) {
   auto expected = TRY(load_expected_clients(context.run_directory));
   if (expected.reasons_to_pause().empty()) return {};
   update_record(context.poller, expected);  // the run may have been resumed after a repair
   try_save_record(context.run_directory, expected);
-  return findings::refusal(expected.reasons_to_pause(), context.plan.policy.accept);
+  return with_evidence(findings::refusal(expected.reasons_to_pause(), context.plan.policy.accept),
+                       Evidence::clients_missing);
 }
 
 bool may_apply_config_edits(const playbook::Steps& steps, const findings::Findings& found) {
@@ -366,7 +367,7 @@ bool are_auth_failures_expected(const Context& context) {
          (expected && !expected->auth_callouts().empty());
 }
 
-Result<void> refuse_if_release_rejects_clients(const Context& context) {
+StepResult refuse_if_release_rejects_clients(const Context& context) {
   if (!context.steps || may_apply_config_edits(*context.steps, *context.found) ||
       are_auth_failures_expected(context))
     return {};
@@ -379,7 +380,8 @@ Result<void> refuse_if_release_rejects_clients(const Context& context) {
     if (!instances.empty())
       found.push_back(canary::as_inconclusive(canary::describe_auth_rejection(*sample, instances)));
   }
-  return findings::refusal(found, context.plan.policy.accept);
+  return with_evidence(findings::refusal(found, context.plan.policy.accept),
+                       Evidence::inconclusive);
 }
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,

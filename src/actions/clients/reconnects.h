@@ -55,8 +55,8 @@ class DrainRecorder {
   DrainRecorder(Context& context, const plan::Node& node) : context_(context), node_(node) {}
 
   // Records the clients that the shutdown will disconnect, and waits until the server is safe to
-  // stop.
-  base::Result<void> confirm_stop();
+  // stop. `wait` replaces RunServices::wait_until_safe_to_stop(), and must call it.
+  StepResult confirm_stop(const std::function<StepResult()>& wait = nullptr);
 
   // Waits up to `limit` for the server process to exit, and records any new clients in the
   // meantime. Returns the same errors as wait_for_exit() in server.h.
@@ -101,11 +101,11 @@ base::Result<void> wait_for_reconnects(const Context& context);
 // Fails if some clients have not reconnected and restarting another server would leave even more
 // disconnected, unless the operator has accepted that risk. Does not wait, so call
 // wait_for_reconnects() first.
-base::Result<void> refuse_if_clients_missing(const Context& context);
+StepResult refuse_if_clients_missing(const Context& context);
 
-// Fails with canary::kInconclusive if clients are missing because the new version rejects their
+// Fails with Evidence::inconclusive if clients are missing because the new version rejects their
 // credentials.
-base::Result<void> refuse_if_release_rejects_clients(const Context& context);
+StepResult refuse_if_release_rejects_clients(const Context& context);
 
 // Returns whether authentication failures are expected, because the operator changed users on
 // purpose or an auth callout service may have been reconnecting.

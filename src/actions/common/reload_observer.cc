@@ -155,7 +155,7 @@ Result<void> ReloadObserver::wait_until_applied() {
 // Fails if the reload locked out clients. They reconnect to servers with the old config, which
 // would hide the problem until the last reload. Leaf nodes stay connected, so only the preflight
 // checks can report them.
-Result<void> ReloadObserver::check_connections() const {
+StepResult ReloadObserver::check_connections() const {
   std::set<std::uint64_t> was_open;
   for (const auto& client : clients_)
     was_open.insert(client.cid);
@@ -169,12 +169,12 @@ Result<void> ReloadObserver::check_connections() const {
               "the new config rejects the credentials of previously connected clients: " +
                   base::first_few({rejected.begin(), rejected.end()}, kMaxClientNames));
   error.risks = {kLockoutRisk};
-  return context_->blame_change(error);
+  return Failure(error, Evidence::change_rejected, node_->name);
 }
 
 // Clients also unsubscribe by themselves, so a missing subscription counts only if the server has
 // logged its removal. Source: nats-server server/client.go, processSubsOnConfigReload.
-Result<void> ReloadObserver::check_subscriptions() const {
+StepResult ReloadObserver::check_subscriptions() const {
   std::map<std::uint64_t, std::set<std::string>> remaining;
   for (const auto& client :
        TRY(context_->poller.clients(node_->name, cluster::Poller::Subjects::detail))) {
@@ -205,10 +205,10 @@ Result<void> ReloadObserver::check_subscriptions() const {
                           node_->name,
                           base::first_few({lost.begin(), lost.end()}, kMaxClientNames)));
   error.risks = {risk};
-  return context_->blame_change(error);
+  return Failure(error, Evidence::change_rejected, node_->name);
 }
 
-Result<void> ReloadObserver::check_clients() const {
+StepResult ReloadObserver::check_clients() const {
   TRY(check_connections());
   return check_subscriptions();
 }

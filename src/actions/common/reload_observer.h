@@ -41,7 +41,7 @@ class ReloadObserver {
 
   // Fails if the reload locked out clients or removed their subscriptions, unless the operator has
   // accepted that risk.
-  base::Result<void> check_clients() const;
+  StepResult check_clients() const;
 
  private:
   ReloadObserver(Context& context, const plan::Node& node) : context_(&context), node_(&node) {}
@@ -52,8 +52,8 @@ class ReloadObserver {
   std::vector<std::string> read_new_log() const;
   base::Result<void> check_for_failure() const;
   base::Error crash_error() const;
-  base::Result<void> check_connections() const;
-  base::Result<void> check_subscriptions() const;
+  StepResult check_connections() const;
+  StepResult check_subscriptions() const;
 
   Context* context_;
   const plan::Node* node_;

@@ -54,6 +54,12 @@ Result<base::ProcessId> start_server(const Context& context,
   return id;
 }
 
+Failure failed_start(Error error, Evidence evidence, const plan::Node& node) {
+  Failure failure(std::move(error), evidence, evidence == Evidence::none ? "" : node.name);
+  failure.progress = Progress::start_failed;
+  return failure;
+}
+
 }  // namespace
 
 Result<const plan::Node*> require_step_node(const Context& context) {
@@ -81,14 +87,11 @@ Context context_for(const Context& context, const playbook::Step& part) {
           .executors = context.executors,
           .poller = context.poller,
           .clock = context.clock,
+          .run = context.run,
           .stop = context.stop,
           .run_id = context.run_id,
           .temp_node_expected = context.temp_node_expected,
           .add_note = context.add_note,
-          .record_findings = context.record_findings,
-          .wait_until_safe_to_stop = context.wait_until_safe_to_stop,
-          .expect_exit = context.expect_exit,
-          .on_evidence = context.on_evidence,
           .steps = context.steps,
           .run_directory = context.run_directory};
 }
@@ -200,15 +203,16 @@ Result<ServerState> observe_server(Context& context, const plan::Node& node) {
                       context.poller.fetch(cluster::Freshness::health(node.name)).find(node.name));
 }
 
-Result<void> start_and_wait(Context& context, const plan::Node& node) {
+StepResult start_and_wait(Context& context, const plan::Node& node) {
   auto* executor = TRY(executor_of(context, node.name));
   auto spec = platform::start_spec(node);
   const auto& temp = context.plan.temp_node;
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
   const auto start = start_server(context, node, *executor, spec);
   // A broken connection to the platform can be an I/O error too.
-  if (!start && start.error().code == ErrorCode::io && executor->facts())
-    return context.blame_change(start.error());
+  if (!start && start.error().code == ErrorCode::io)
+    return failed_start(
+        start.error(), executor->facts() ? Evidence::change_rejected : Evidence::none, node);
   const auto id = TRY(start);
   if (node.name == context.step.node) context.started = id;
   base::report_progress(platform::traits_of(node.executor).uses_images
@@ -218,20 +222,18 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
-  Result<void> verdict;
+  StepResult verdict;
   const auto responds = [&]() -> Result<bool> {
     const auto snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
     const auto* sample = snapshot.find(node.name);
     const auto* varz = sample && sample->varz ? &*sample->varz : nullptr;
     if (!TRY(executor->runs(id))) {
-      verdict = Error(ErrorCode::io,
-                      fmt::format("{}: the server exited during startup{}",
-                                  node.name,
-                                  platform::last_output_of(*executor, id)));
+      const auto what = node.name + ": the server exited during startup" +
+                        platform::last_output_of(*executor, id);
+      verdict = failed_start({ErrorCode::io, what}, Evidence::exited, node);
     } else if (varz && !config::has_same_digest({node, *varz, *executor}).value_or(true)) {
-      verdict = Error(
-          ErrorCode::refused,
-          fmt::format("{}: the running config differs from {}", node.name, node.config.string()));
+      const auto what = node.name + ": the running config differs from " + node.config.string();
+      verdict = Failure({ErrorCode::refused, what}, Evidence::change_rejected, node.name);
     }
     wait.interval = growing_interval(context.clock.now() - started);
     return varz || !verdict;
@@ -242,7 +244,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   wait_context.clock = &context.clock;
   wait_context.stop = context.stop;
   TRY(base::wait_until(wait, responds, wait_context));  // a timeout is left to the step's gate
-  return context.blame_change(verdict);
+  return verdict;
 }
 
 Result<void> stop_with_escalation(Context& context,
@@ -264,11 +266,11 @@ Result<void> stop_with_escalation(Context& context,
       fmt::format("{}: {} is still running after SIGKILL", node.name, describe_process(node, id)));
 }
 
-Result<void> restart_at_once(Context& context, const plan::Node& node) {
+StepResult restart_at_once(Context& context, const plan::Node& node) {
   context.facts.reset();
   auto* executor = TRY(executor_of(context, node.name));
   const auto server = verified_server(context, node);
-  if (server) TRY(context.expect_exit(node.name));
+  if (server) TRY(context.run.expect_exit(node.name));
   const auto requested = server
                              ? executor->restart({.server = server->id,
                                                   .signal = platform::Signal::interrupt,

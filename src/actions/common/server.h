@@ -44,7 +44,7 @@ base::Result<void> wait_for_exit(Context& context,
 // Starts the server if necessary (Executor::start()), and waits for its monitoring endpoint to
 // respond. Fails with the server's last output if the process exits. Also fails if the server's
 // config does not match the plan. A timeout is not an error; the health gate handles that case.
-base::Result<void> start_and_wait(Context& context, const plan::Node& node);
+StepResult start_and_wait(Context& context, const plan::Node& node);
 
 // Sends SIGINT, SIGTERM and SIGKILL in this order, and waits for the process to exit after each.
 base::Result<void> stop_with_escalation(Context& context,
@@ -52,7 +52,7 @@ base::Result<void> stop_with_escalation(Context& context,
                                         const base::ProcessId& id);
 
 // Restarts the server without lame duck mode.
-base::Result<void> restart_at_once(Context& context, const plan::Node& node);
+StepResult restart_at_once(Context& context, const plan::Node& node);
 
 // Puts the node's running server under natsctl's management, so that natsctl can later start it
 // again with its current binary. Does nothing if no server is running.

@@ -72,7 +72,7 @@ base::Result<std::optional<RaftContact>> find_lost_contact(Context& context,
 
 }  // namespace
 
-base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
+StepResult restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
   const auto first = context.poller.cached();
   if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
@@ -83,13 +83,13 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
         rules::kKeepsRaftResponses.is_in(lost->version))
       return {};
 
-    if (const auto safe = context.wait_until_safe_to_stop(); !safe) {
+    if (const auto safe = context.run.wait_until_safe_to_stop(); !safe) {
       context.add_note(
           fmt::format("{} needs another restart because the JetStream meta leader {} is not "
                       "receiving its responses, but it is not safe to stop ({})",
                       node.name,
                       lost->leader,
-                      safe.error().what));
+                      safe.failure().error.what));
       return {};
     }
 

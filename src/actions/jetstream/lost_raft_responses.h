@@ -15,6 +15,6 @@ namespace actions {
 // hears from the leader but the leader gets no response for several seconds, restarts the server,
 // up to three times. Returns immediately if no leader lists the server as a peer; the health gate
 // reports that case.
-base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node);
+StepResult restart_if_raft_responses_lost(Context& context, const plan::Node& node);
 
 }  // namespace actions

@@ -177,7 +177,7 @@ Result<Failures> find_conflicting_streams(Context& context,
   if (keys.empty()) return Failures();
   // Poll first, because that is how the run notices the latest restarts.
   context.poller.refresh(cluster::Freshness::health());
-  if (!context.may_have_unexpected_restart()) return Failures();
+  if (!context.run.may_have_unexpected_restart()) return Failures();
 
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);
@@ -205,7 +205,7 @@ Result<Failures> find_conflicting_streams(Context& context,
         fmt::format("Republish the messages that {} is missing before you accept the risk.",
                     context.scaled.at(key).leader)));
   }
-  context.record_findings(found);
+  context.run.record_findings(found);
   return failures;
 }
 

@@ -280,7 +280,7 @@ Result<Failures> restore_replica_counts(Context& context,
   std::erase_if(unsafe, [&](const auto& one) { return context.scaled.at(one.first).has_grown(); });
   note_failures(context, kNotCrashSafe, unsafe);
   std::erase_if(context.scaled, [&](const auto& one) { return restored.contains(one.first); });
-  TRY(context.record_scaled(context.scaled));
+  TRY(context.run.record_scaled(context.scaled));
   return failures;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
+#include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"
@@ -31,6 +32,14 @@ void publish_release(const std::string& version) {
         name);
     REQUIRE(std::system(script.c_str()) == 0);  // base::run_command() is simulated
   }
+}
+
+// Leaves only the first line, with a later format number and a matching hash.
+void change_format(const fs::path& journal) {
+  auto line = base::split(base::read_or_empty(journal), '\n').front();
+  line = base::replace_all(line.substr(0, line.rfind(",\"hash\"")), "\"format\":", "\"format\":9");
+  const auto hash = base::sha256(line + "}").substr(0, 16);
+  REQUIRE(base::write_file(journal, line + ",\"hash\":\"" + hash + "\"}\n"));
 }
 
 std::string config_of(const Words& names, std::size_t index, const Words& options) {
@@ -153,6 +162,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.crashing_version =
         option(words, "version", host.server ? host.server->binary.version : "");
     if (host.server && host.server->binary.version == host.crashing_version) world().crash(host);
+  } else if (event == "cannot-start") {
+    host.unstartable_version = words.at(2);
   } else if (event == "is-isolated") {
     host.is_isolated = host.has_crashed = true;
     host.down_since = world().clock.now();
@@ -190,6 +201,11 @@ void Scenario::affect_server(Host& host, const Words& words) {
       host.server->frozen_at[stream.name] = stream.last;
   } else if (event == "limits-open-files") {
     host.max_open_files = std::stoul(words.at(2));
+  } else if (event == "restarts-gracefully") {
+    if (!host.accepts_clients() || host.is_restarting) return;
+    host.exits.push_back({host.server->process.id, {}});
+    host.is_restarting = true;
+    world().signal(host, platform::Signal::lame_duck);
   } else if (event == "reloads") {
     world().signal(host, platform::Signal::reload);
     world().clock.wait(1s, {});
@@ -206,7 +222,7 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.rejects_requests = host.is_unreachable = host.is_isolated = false;
     host.stalled_until = {};
     host.cut_off_from.clear();
-    host.crashing_version.clear();
+    host.crashing_version = host.unstartable_version = "";
     if (host.server && host.server->has_disabled_jetstream) world().stop_by_hand(host);
     if (!host.server && !host.is_temporary) CHECK(world().start(host));
     world().elect_leaders();
@@ -305,6 +321,9 @@ void Scenario::execute(const Words& words) {
     simulation_.replies.push_back(words.at(1));
   } else if (verb == "export") {
     variables_.emplace_back(words.at(1).c_str(), words.at(2));
+  } else if (verb == "reformat-journals") {
+    for (const auto& [file, reader] : journals_)
+      change_format(file);
   } else if (verb == "ctrl-c") {
     interrupt_->request_stop();
   } else if (verb == "kill") {

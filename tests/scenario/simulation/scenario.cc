@@ -130,6 +130,7 @@ void Scenario::run_command(const Words& words) {
   world().clock.wait(3s, {});  // the operator types
   last_ = {};
   exits_.clear();
+  events_.clear();
   open_steps_ = 0;
   const int changes = world().changes;
   const auto started = world().clock.now();
@@ -190,6 +191,7 @@ void Scenario::follow_journals() {
     }
   }
   for (const auto& event : events) {
+    if (!event.is<run::ClusterSampled>()) events_.push_back(event);
     if (event.is<run::StepFinished>() || event.is<run::StepFailed>())
       open_steps_ = std::max(0, open_steps_ - 1);
     if (!event.step.empty()) controller_view_.add(to_json(event).dump());
@@ -330,6 +332,8 @@ void Scenario::check_end(const Words& command, int changes) {
   for (const auto& violation : std::exchange(world().violations, {}))
     FAIL_CHECK(violation);
   check_reported_faults();
+  check_outages();
+  check_responses();
   const bool only_reads = has_any(command, "check status runbook report runs explain --dry-run");
   if (only_reads || last_.exit_code == run::kUsageError) CHECK_MESSAGE(changes == 0, "I19");
 

@@ -51,6 +51,10 @@ class Scenario {
   void add_client(const Words& words);
   void add_stream(const Words& words);
 
+  // check_summary.cc
+  void check_outages();
+  void check_responses();
+
   // scenario.cc
   void run_command(const Words& words);
   void run_suggestion(const std::string& part);
@@ -81,6 +85,7 @@ class Scenario {
   std::optional<base::Interrupt> interrupt_;  // of the command that runs
   std::list<base::Thread> other_commands_;    // that run at the same time
   Outcome last_;
+  std::vector<run::Event> events_;  // of the last command, without the samples
 
   // The exits during the run of the current command that natsctl has not requested.
   struct ExitDuringRun {

@@ -111,7 +111,8 @@ Result<void> World::start(Host& host) {
   const auto binary = Binary::read(host.next_binary);
   host.starts.push_back(binary.version);
   auto config = load_config(binary, host.config);
-  if (binary.defect == "exits") config = Error(ErrorCode::io, "cannot open the sky");
+  if (binary.defect == "exits" || binary.version == host.unstartable_version)
+    config = Error(ErrorCode::io, "cannot open the sky");
   if (!config) {
     host.log += "nats-server: " + config.error().what + "\n";
     return Error(ErrorCode::io, "the server exited: " + config.error().what);
@@ -335,8 +336,16 @@ void World::elect_leaders() {
           hosts.at(leader).updated_at.reset();
       };
   elect({}, jetstream.peers, jetstream.meta_leader);
-  for (auto& stream : jetstream.streams)
+  for (auto& stream : jetstream.streams) {
     elect(stream.name, stream.copies, stream.leader);
+    const auto ongoing = std::ranges::find_if(outages, [&](const Outage& outage) {
+      return outage.stream == stream.name && outage.until == base::WallTime::max();
+    });
+    if (ongoing == outages.end() && stream.leader.empty())
+      outages.push_back({stream.name, clock.wall()});
+    else if (ongoing != outages.end() && !stream.leader.empty())
+      ongoing->until = clock.wall();
+  }
 }
 
 bool World::needs_meta_snapshot(const Host& host) const {

@@ -94,7 +94,8 @@ struct Host {
   bool is_isolated = false;       // from the other servers, but not from natsctl
   bool is_supervised = false;     // its server is started again a second after a crash
   bool crashes_on_reload = false;
-  std::string crashing_version = {};  // crashes `time_to_crash` after every start
+  std::string unstartable_version = {};  // exits at once
+  std::string crashing_version = {};     // crashes `time_to_crash` after every start
   base::nanoseconds time_to_crash{};
   base::nanoseconds recovery_time{};  // of its store, at every start
   base::nanoseconds catch_up_time{};  // of its replicas, after every start
@@ -123,6 +124,13 @@ struct Client {
   std::vector<std::string> subjects;
 };
 
+// A time in which clients cannot use a stream, because it has no leader.
+struct Outage {
+  std::string stream;
+  base::WallTime from;
+  base::WallTime until = base::WallTime::max();
+};
+
 class World {
  public:
   VirtualClock clock;
@@ -139,6 +147,8 @@ class World {
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
   std::map<std::string, std::string> accounts;  // by stream, unless that is in the global account
+
+  std::vector<Outage> outages;
 
   // What natsctl costs.
   mutable std::int64_t listed_connections = 0;  // in all /connz responses

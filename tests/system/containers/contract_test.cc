@@ -95,7 +95,7 @@ void check_exits(const std::string& type) {
     CHECK(describe(*host.executor->find_exit(id)) == expected);
     exits.emplace_back(id, expected);
   };
-  const std::string stopped = "was shut down outside of natsctl";
+  const std::string stopped = "was shut down";
   expect("/restart", 0, stopped);
   expect("", SIGKILL, "crashed (SIGKILL)");
   expect("", SIGTERM, stopped);

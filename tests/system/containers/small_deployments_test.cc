@@ -232,7 +232,7 @@ done)",
       support::eventually("the server exits", [&] { return !*executor->runs(server->id); });
       return describe(*executor->find_exit(server->id));
     };
-    CHECK(exit_after("systemctl restart a") == "was shut down outside of natsctl");
+    CHECK(exit_after("systemctl restart a") == "was shut down");
     CHECK(exit_after("kill -KILL $pid") == "crashed (SIGKILL)");
   }
 }

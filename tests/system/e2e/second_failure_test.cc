@@ -72,7 +72,7 @@ TEST_SUITE("e2e: a second failure") {
     const auto result = finish();
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(testbed.is_reported(result, "A was shut down outside of natsctl"));
+    CHECK(testbed.is_reported(result, "A was shut down outside of this run"));
   }
 
   TEST_CASE_FIXTURE(UpgradeAfterFirstServer,

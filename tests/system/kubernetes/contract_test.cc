@@ -191,6 +191,6 @@ TEST_SUITE("kubernetes: executor") {
     CHECK(deleted.second == "was evicted or deleted");
     host.until_listening();
     CHECK(describe(*host.executor->find_exit(deleted.first)) == deleted.second);
-    CHECK(exit_after_signal("SIGTERM").second == "was shut down outside of natsctl");
+    CHECK(exit_after_signal("SIGTERM").second == "was shut down");
   }
 }

@@ -41,7 +41,7 @@ TEST_SUITE("exec: hosts behind ssh") {
       CHECK(describe(*host.executor->find_exit(id)) == expected);
       exits.emplace_back(id, expected);
     };
-    const std::string stopped = "was shut down outside of natsctl";
+    const std::string stopped = "was shut down";
     expect("systemctl restart nats-server", stopped);
     expect("kill -KILL $pid", "crashed (SIGKILL)");
     expect("kill -TERM $pid", stopped);

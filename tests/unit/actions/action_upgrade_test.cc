@@ -10,6 +10,7 @@
 #include "rehearsal/local_cluster.h"
 #include "release/complete_releases.h"
 #include "tests/support/eventually.h"
+#include "tests/support/fake_run.h"
 #include "tests/support/make_baseline.h"
 #include "tests/support/ports.h"
 #include "tests/support/release_server.h"
@@ -107,25 +108,24 @@ struct UpgradeFixture {
                               .node = name,
                               .args = {},
                               .gate = {}};
+    support::FakeRun run{plan, step};
     actions::Context context{.plan = plan,
                              .step = step,
                              .before = before,
                              .executors = executors,
                              .poller = poller,
                              .clock = *clock,
+                             .run = run,
                              .stop = stop.get_token(),
                              .run_id = "run-1",
                              .temp_node_expected = temp_expected,
-                             .has_node_failed = is_recovery,
-                             .wait_until_safe_to_stop = [this]() -> base::Result<void> {
-                               if (is_dispensable) return {};
-                               return base::Error(base::ErrorCode::timeout, "B is down");
-                             }};
+                             .has_node_failed = is_recovery};
+    if (!is_dispensable) run.safe_to_stop = base::Error(base::ErrorCode::timeout, "B is down");
     const auto* row = actions::find_action(action);
     const auto applied = TRY(row->probe(context));
     CAPTURE(step.id);
     CHECK(applied == first);
-    TRY(row->apply(context));
+    TRY(support::error_of(row->apply(context)));
     if (step.type().changes() && action != "move-clients")
       CHECK(TRY(row->probe(context)) == ActionStatus::yes);
     return {};

@@ -5,6 +5,7 @@
 #include "tests/support/eventually.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_jetstream.h"
+#include "tests/support/fake_run.h"
 #include "tests/support/server_process.h"
 
 #include <atomic>
@@ -50,12 +51,14 @@ struct StubbornLeaders {
   cluster::Baseline before;
   std::map<std::string, std::unique_ptr<platform::Executor>> executors;
   std::string notes;
+  support::FakeRun run{plan, step};
   actions::Context context{.plan = plan,
                            .step = step,
                            .before = before,
                            .executors = executors,
                            .poller = poller,
                            .clock = clock,
+                           .run = run,
                            .stop = {},
                            .run_id = "run-1",
                            .add_note = [this](const std::string& note) { notes += note; }};

@@ -2,6 +2,7 @@
 #include "actions/jetstream/for_each_group.h"
 
 #include "tests/support/eventually.h"
+#include "tests/support/fake_run.h"
 
 #include <atomic>
 
@@ -27,12 +28,14 @@ struct ManyGroups {
   // `work` gets the number of its call, from 1.
   base::Result<void> for_each(Concurrency concurrency,
                               const std::function<base::Result<void>(int)>& work) {
+    support::FakeRun run{plan, step};
     const actions::Context context{.plan = plan,
                                    .step = step,
                                    .before = before,
                                    .executors = executors,
                                    .poller = poller,
                                    .clock = base::current_clock(),
+                                   .run = run,
                                    .stop = stop.get_token(),
                                    .run_id = "run-1"};
     const base::ProgressScope scope(on_progress);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/jetstream/lost_raft_responses.h"
 
+#include "tests/support/fake_run.h"
 #include "tests/support/jetstream_hosts.h"
 
 #include <doctest/doctest.h>
@@ -44,17 +45,20 @@ struct Started : JetStreamHosts {
     const playbook::Step step{
         .id = "D/restart-node", .action = "restart-node", .node = "D", .args = {}, .gate = {}};
     const cluster::Baseline before;
+    support::FakeRun run{plan, step};
     actions::Context context{.plan = plan,
                              .step = step,
                              .before = before,
                              .executors = executors,
                              .poller = poller,
                              .clock = waiting,
+                             .run = run,
                              .stop = {},
                              .run_id = {},
                              .temp_node_expected = false,
                              .add_note = [this](const auto& add_note) { notes += add_note; }};
-    const auto done = actions::restart_if_raft_responses_lost(context, *plan.find("D"));
+    const auto done =
+        support::error_of(actions::restart_if_raft_responses_lost(context, *plan.find("D")));
     return done ? "" : done.error().what;
   }
 };

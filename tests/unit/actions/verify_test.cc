@@ -2,6 +2,7 @@
 #include "actions/action_table.h"
 #include "cluster/snapshot_summary.h"
 #include "tests/support/fake_cluster.h"
+#include "tests/support/fake_run.h"
 #include "tests/support/make_baseline.h"
 
 #include <doctest/doctest.h>
@@ -31,16 +32,18 @@ struct Upgraded {
   base::Result<void> verify(const std::function<void()>& while_waiting) {
     const playbook::Step step{
         .id = "cluster/verify", .action = "verify", .node = {}, .args = {}, .gate = {}};
+    support::FakeRun run{plan, step};
     actions::Context context{.plan = plan,
                              .step = step,
                              .before = before,
                              .executors = executors,
                              .poller = poller,
                              .clock = *clock,
+                             .run = run,
                              .stop = {},
                              .run_id = "run-1"};
-    context.report_conditions = [&](const auto&) { while_waiting(); };
-    return actions::find_action("verify")->apply(context);
+    run.while_waiting = while_waiting;
+    return support::error_of(actions::find_action("verify")->apply(context));
   }
 
   void make_healthy(bool healthy) {

@@ -4,6 +4,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
+#include "tests/support/fake_run.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -21,12 +22,14 @@ struct DisconnectedWorkers {
   platform::Executors executors;
   support::TempDir directory;
   playbook::Step step{.id = "A/wait-for-reconnects", .action = "wait-for-reconnects", .node = "A"};
+  support::FakeRun run{plan, step};
   actions::Context context{.plan = plan,
                            .step = step,
                            .before = before,
                            .executors = executors,
                            .poller = poller,
                            .clock = clock,
+                           .run = run,
                            .stop = {},
                            .run_id = "run-1",
                            .run_directory = directory / ""};
@@ -46,7 +49,9 @@ struct DisconnectedWorkers {
     cluster.change(node, [&](auto& server) { server.clients = clients; });
   }
 
-  base::Result<void> wait() { return actions::find_action(step.action)->apply(context); }
+  base::Result<void> wait() {
+    return support::error_of(actions::find_action(step.action)->apply(context));
+  }
 };
 
 }  // namespace

@@ -59,7 +59,9 @@ struct TimedGate : JetStreamFixture {
   }
 
   void isolate(bool is_isolated) {
-    cluster.change("D", [&](auto& d) { d.cut_off = {is_isolated ? "A" : ""}; });
+    cluster.change("D", [&](auto& d) {
+      d.cut_off = {is_isolated ? "A" : "", is_isolated ? "B" : ""};
+    });
   }
 };
 
@@ -132,8 +134,13 @@ TEST_SUITE("gates: progress, freshness and blame") {
     };
 
     const std::vector<Row> rows = {
-        {"a route is missing", [](auto& gate, auto) { gate.isolate(true); }, true},
-        {"a route flaps", [](auto& gate, auto second) { gate.isolate(second % 4 == 0); }, true},
+        {"all routes are missing", [](auto& gate, auto) { gate.isolate(true); }, true},
+        {"one route is missing",
+         [](TimedGate& gate, auto) {
+           gate.cluster.change("D", [](auto& d) { d.cut_off = {"A"}; });
+         },
+         false},
+        {"the routes flap", [](auto& gate, auto second) { gate.isolate(second % 4 == 0); }, true},
         {"only a leader is missing", [](auto&, auto) {}, false},
         {"a route was lost just now",
          [](auto& gate, auto second) { gate.isolate(second < 30 || second > 55); },
@@ -156,8 +163,8 @@ TEST_SUITE("gates: progress, freshness and blame") {
       gate.stream().leader.clear();
       gate.script = [&](auto second) { row.script(gate, second); };
       const auto result = gate.wait({"full-mesh", "raft-groups-have-leader"});
-      CHECK(result.status(*gate.step.gate).error().code ==
-            (row.is_blamed ? base::ErrorCode::refused : base::ErrorCode::timeout));
+      CHECK(result.end == gates::GateResult::End::timed_out);
+      CHECK(result.blames_change == row.is_blamed);
     }
   }
 
@@ -168,7 +175,7 @@ TEST_SUITE("gates: progress, freshness and blame") {
     wait({"healthz-ok", "full-mesh"});
     const auto log = *base::read_file(dir / "natsctl.log");
     CAPTURE(log);
-    CHECK(has(log, "not met (sample age 0.0s, /jsz age 0.0s): full-mesh: D: routes to B"));
+    CHECK(has(log, "not met (sample age 0.0s, /jsz age 0.0s): full-mesh: D: routes to none"));
     CHECK(log.find("not met") == log.rfind("not met"));
   }
 

@@ -109,7 +109,7 @@ TEST_SUITE("platform: process executor") {
     }
     REQUIRE(host->executor->stage(host->to_stage(old_server())));
     REQUIRE(host->executor->activate(old_server().version));
-    const std::string stopped = "was shut down outside of natsctl";
+    const std::string stopped = "was shut down";
     std::vector<std::pair<base::ProcessId, std::string>> exits;
     for (const auto& [signal, expected] : {std::pair(SIGTERM, stopped),
                                            std::pair(SIGKILL, killed),

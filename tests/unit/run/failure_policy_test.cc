@@ -19,7 +19,6 @@ TEST_SUITE("run: failure policy") {
       Response if_rollback_is_requested;
     };
 
-    const auto wait = Response::wait;
     const auto back_out = Response::back_out;
     const auto revert = Response::revert;
     const auto roll_back = Response::roll_back;
@@ -27,7 +26,7 @@ TEST_SUITE("run: failure policy") {
         {Evidence::none, StoreState::ready, back_out, back_out, roll_back},
         {Evidence::none, StoreState::recovering, back_out, back_out, back_out},
         {Evidence::none, StoreState::unknown, back_out, back_out, back_out},
-        {Evidence::disturbed, StoreState::ready, wait, wait, wait},
+        {Evidence::clients_missing, StoreState::ready, back_out, back_out, back_out},
         {Evidence::exited, StoreState::unknown, revert, revert, roll_back},
         {Evidence::exited, StoreState::recovering, revert, revert, roll_back},
         {Evidence::change_rejected, StoreState::unknown, revert, revert, roll_back},
@@ -80,6 +79,41 @@ TEST_SUITE("run: failure policy") {
     CHECK(run::response_to({.step = StepState::applied}) == Response::pause);
     CHECK(run::response_to({.evidence = exited, .step = StepState::applied}) == Response::revert);
     CHECK(run::response_to({.step = StepState::all_or_nothing}) == Response::abort);
+  }
+
+  TEST_CASE("a disturbed step is repeated, unless that is unsafe or pointless") {
+    using run::Response;
+    CHECK(run::response_to({.is_rollback_requested = true, .is_disturbed = true}) ==
+          Response::wait);
+    for (const auto& incident :
+         std::vector<run::Incident>{{.evidence = run::Evidence::crashed, .is_disturbed = true},
+                                    {.progress = run::Progress::pending, .is_disturbed = true},
+                                    {.is_disturbed = true, .has_waited = true},
+                                    {.is_disturbed = true, .is_repeatable = false},
+                                    {.is_disturbed = true, .is_connection_lost = true}})
+      CHECK(run::response_to(incident) != Response::wait);
+  }
+
+  TEST_CASE("only a rollback stops a server whose change is complete") {
+    run::Incident incident{.evidence = run::Evidence::exited, .phase = run::NodePhase::done};
+    CHECK(run::response_to(incident) == run::Response::pause);
+    incident.is_rollback_requested = true;
+    CHECK(run::response_to(incident) == run::Response::roll_back);
+    incident.is_aborting = true;
+    CHECK(run::response_to(incident) == run::Response::proceed);
+  }
+
+  TEST_CASE("stored evidence stops no server, but still rules out a useless rollback") {
+    using enum run::Evidence;
+    for (const auto evidence :
+         {exited, change_rejected, failed_health_check, cannot_rejoin, regression})
+      CHECK(run::response_to(
+                {.evidence = evidence, .is_rollback_safe = true, .is_evidence_stored = true}) ==
+            run::Response::back_out);
+    for (const auto evidence : {clients_missing, inconclusive})
+      CHECK(run::response_to({.evidence = evidence,
+                              .is_rollback_requested = true,
+                              .is_evidence_stored = true}) == run::Response::back_out);
   }
 
   TEST_CASE("an error that an action has not classified does not revert the new server") {

@@ -119,7 +119,7 @@ std::vector<Stop> stops_after_a_failure() {
       {"clients stay away, which a rollback would make worse",
        upgrade_with([](auto& f) {
          f.plan.policy.on_failure = plan::OnFailure::rollback;
-         f.risky_gates = {{"B/wait", "missing-clients"}};
+         f.misses_clients_at = "B/wait";
        }),
        Reason::clients_missing,
        {"resume", "resume --accept missing-clients", "abort", "rollback"}},
@@ -159,6 +159,7 @@ void repair(RunnerFixture& fixture) {
   fixture.failing_steps.clear();
   fixture.failing_gates.clear();
   fixture.risky_gates.clear();
+  fixture.misses_clients_at.clear();
   fixture.unhealthy_release.clear();
   fixture.options.find_outdated_servers = nullptr;
   fixture.executor("B").store.lease_to("elsewhere", {});

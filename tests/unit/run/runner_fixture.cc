@@ -81,13 +81,18 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
                                                  : actions::ActionStatus::no;
     };
   }
-  action.apply = [this, effect](actions::Context& context) -> base::Result<void> {
+  action.apply = [this, effect](actions::Context& context) -> actions::StepResult {
     kill_if_due();
     context.add_note("a remark of " + context.step.action);
     if (failing_steps.contains(context.step.id))
       return base::Error(base::ErrorCode::io, "it did not work");
+    if (context.step.id == misses_clients_at && !plan.policy.accept.covers("missing-clients")) {
+      base::Error error(base::ErrorCode::refused, "clients stay away");
+      error.risks = {"missing-clients"};
+      return actions::Failure(error, actions::Evidence::clients_missing);
+    }
     if (context.step.type().restarts_member() && servers[context.step.node].running)
-      TRY(context.wait_until_safe_to_stop());
+      TRY(context.run.wait_until_safe_to_stop());
     if (effect) effect(servers[context.step.node]);
     if (++effects_ == killed_after_effect) throw Killed{};
     if (steps_failing_after_effect.contains(context.step.id))
@@ -145,7 +150,7 @@ void RunnerFixture::add_steps() {
   steps.list.push_back(step("", "verify", "cluster-healthy"));
 }
 
-base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
+gates::GateResult RunnerFixture::wait(const gates::GateRequest& request) {
   kill_if_due();
   const auto& step = request.step;
   const auto& gate = step.gate->name;
@@ -162,22 +167,24 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
     clock.advance(std::chrono::milliseconds(500));
   }
   when_waiting(place);
-  if (request.stop.stop_requested()) return base::Error(base::ErrorCode::canceled, "stopped");
-  if (const auto reason = request.find_failure ? request.find_failure() : ""; !reason.empty())
-    return base::Error(base::ErrorCode::io, reason);
+  using End = gates::GateResult::End;
+  if (request.stop.stop_requested()) return {End::canceled};
+  if (auto reason = request.find_failure ? request.find_failure() : ""; !reason.empty())
+    return {.end = End::failed, .failure = std::move(reason)};
   const bool unhealthy = gate == "node-healthy" && servers[step.node].version == unhealthy_release;
   const auto& conditions = step.gate->conditions;
   const bool is_unmet = std::count(conditions.begin(), conditions.end(), unmet_condition) > 0;
+  condition_result.node.clear();
+  condition_result.actual = gate + " stayed shut";
   if (const auto risk = risky_gates.find(place);
       risk != risky_gates.end() && !plan.policy.accept.covers(risk->second)) {
-    base::Error error(base::ErrorCode::timeout, gate + " stayed shut");
-    error.risks = {risk->second};
-    return error;
+    condition_result.risks = {risk->second};
+    return {End::timed_out, {condition_result}};
   }
-  if (!unhealthy && !is_unmet && !failing_gates.contains(place)) return {};
-  const bool blames_change = gate == "node-healthy" && !is_only_slow;
-  return base::Error(blames_change ? base::ErrorCode::refused : base::ErrorCode::timeout,
-                     gate + " stayed shut");
+  if (!unhealthy && !is_unmet && !failing_gates.contains(place)) return {End::passed};
+  return {.end = End::timed_out,
+          .results = {condition_result},
+          .blames_change = gate == "node-healthy" && !is_only_slow};
 }
 
 run::RunnerContext RunnerFixture::view() {

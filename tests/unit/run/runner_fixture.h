@@ -179,6 +179,7 @@ class RunnerFixture {
   // Steps whose gate never passes; "A/restart-node/safe-to-stop": the check directly before A stops.
   std::set<std::string> failing_gates;
   std::map<std::string, std::string> risky_gates;  // they pass only if this risk is accepted
+  std::string misses_clients_at;                   // this step fails, unless that risk is accepted
   std::string unmet_condition;                     // gates with this condition never pass
   // Node states at the gate of a step, two samples per second.
   std::map<std::string, std::vector<std::string>> seen;
@@ -217,7 +218,7 @@ class RunnerFixture {
   void add_action(const std::string& name, const Test& is_done, const Effect& effect);
   void add_actions();
   void add_steps();
-  base::Result<void> wait(const gates::GateRequest& request);
+  gates::GateResult wait(const gates::GateRequest& request);
   void kill_if_due();  // called before each record, effect and wait
 
   support::TempDir dir_;

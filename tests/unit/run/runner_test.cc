@@ -84,7 +84,8 @@ TEST_CASE("a drained server keeps running if it is no longer safe to stop") {
   fixture.failing_gates = {"A/restart-node/safe-to-stop"};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.reason == Reason::step_failed);
-  CHECK(outcome.text.find("A was not stopped: safe-to-stop") != std::string::npos);
+  CHECK(outcome.text.starts_with("A was not stopped: "));
+  CHECK(outcome.text.find("safe-to-stop stayed shut") != std::string::npos);
   for (const auto* node : {"A", "B"}) {
     CHECK(fixture.servers[node].running);
     CHECK(fixture.servers[node].starts.empty());

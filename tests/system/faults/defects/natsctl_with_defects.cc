@@ -77,7 +77,7 @@ Actions with_defect(Actions actions) {
       };
     }
     if (defect() != "activated-with-staging" || action.name != "stage-release") continue;
-    action.apply = [apply = action.apply](actions::Context& context) -> base::Result<void> {
+    action.apply = [apply = action.apply](actions::Context& context) -> actions::StepResult {
       TRY(apply(context));
       for (const auto& node : context.plan.nodes)
         TRY(context.executors.at(node.name)->activate(context.plan.release.version));
