@@ -127,6 +127,15 @@ bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
          state.phase_of(fault.node) != NodePhase::restarting;
 }
 
+// Returns whether a host or platform has failed one of the requests that a rollback makes too.
+bool has_request_failed(const RunState& state, const Outcome& outcome) {
+  const auto* step = state.failed ? state.find(*state.failed) : nullptr;
+  const auto& failure = outcome.failure;
+  return step != nullptr && step->type().changes() && !step->type().is_opaque() && failure &&
+         failure->evidence == Evidence::none && !failure->has_waited &&
+         failure->progress != Progress::pending && failure->error.risks.empty();
+}
+
 std::vector<std::string> find_faulty_servers(const Execution& run,
                                              const std::vector<cluster::Diagnosis>& faults,
                                              const Outcome& outcome) {
@@ -529,11 +538,12 @@ std::vector<std::string> Runner::clean_up(const Outcome& outcome) {
     return left;
   const auto now = run_.context.poller.fetch(cluster::Freshness::health(temp->node.name));
   const auto* sample = now.find(temp->node.name);
-  if (sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name) {
+  const bool responds = sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name;
+  if (responds || (state().has_temp_node() && (sample == nullptr || !sample->refused))) {
     left.push_back(
-        fmt::format("The temporary node {} is still running {}. Remove it with: {}",
+        fmt::format("The temporary node {} {}. Remove it with: {}",
                     temp->node.name,
-                    sample->varz->version,
+                    responds ? "is still running " + sample->varz->version : "may still be running",
                     command_line(state().state_dir, {"remove-temp-node", state().plan_file})));
   }
   return left;
@@ -608,7 +618,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   const auto problems = can_diagnose ? find_problems(run_, now) : std::vector<cluster::Diagnosis>();
   ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
   const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
-  ending.rollback_needs_repair =
+  ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
       std::ranges::any_of(faults, blocks) || std::ranges::any_of(problems, blocks);
   const auto outages = run_.context.flows->outages();
   add_outages(ending, outages);

@@ -147,7 +147,7 @@ class Trial {
     const auto names = [&](const char* leftover) {
       return !suggestion.has_condition() && last().output.find(leftover) != std::string::npos;
     };
-    if (!names("T is still running")) play("expect T down");
+    if (!names("The temporary node T ")) play("expect T down");
     if (names("could not be removed")) return;
     // What a run names as left over stays on record for the next one (I16).
     if (last().output.find("Additional replicas remain") == std::string::npos)
