@@ -189,7 +189,11 @@ start_unit() { # UNIT
     *=auto-restart\ ) how=restart ;;
     *) how=start ;;
   esac
-  systemctl $how -- "$1" 2>/dev/null || { systemctl reset-failed -- "$1" 2>/dev/null; systemctl start -- "$1"; }
+  start_error=$(systemctl $how -- "$1" 2>&1) && return
+  # A failed unit may have hit its start limit. Any other is waiting for RestartSec again.
+  [ "$(property ActiveState "$1")" = failed ] || fail "$start_error"
+  systemctl reset-failed -- "$1" 2>/dev/null
+  systemctl start -- "$1"
 }
 
 record_server() { echo "$server $(start_ticks "$server") ${release##*/}" | root overwrite "$dir/server"; }

@@ -201,6 +201,22 @@ TEST_SUITE("exec: host failures") {
     CHECK(hosts.on("h1", "journalctl -u nats-server | grep -c 'Entering lame duck'") == "2\n");
   }
 
+  TEST_CASE("neither a failed start nor the next one waits for the unit's RestartSec") {
+    lab::Lab hosts(1);
+    lab::UnitHost host(hosts, "h1");
+    hosts.on("h1",
+             "printf '[Service]\\nRestartSec=1h\\nExecStartPre=test -e /run/valid\\n' "
+             ">/etc/systemd/system/nats-server.service.d/own.conf && systemctl daemon-reload");
+    for (int attempt = 0; attempt < 7; ++attempt) {  // more than systemd's start limit
+      const auto failed = host.executor->start({});
+      REQUIRE_FALSE(failed);
+      CHECK(message(failed.error(), "control process exited"));
+    }
+    hosts.on("h1", "touch /run/valid");
+    CHECK(host.executor->start({}));
+    host.until_listening();
+  }
+
   TEST_CASE("a reboot during a restart starts the active release, and keeps the record") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");
