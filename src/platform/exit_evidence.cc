@@ -72,8 +72,7 @@ LogSummary summarize_log(const std::string& log) {
   LogSummary summary;
   for (const auto& line : base::split(log, '\n')) {
     if (summary.has_messages && is_start_line(line)) break;
-    if (line.starts_with("panic: ") || line.starts_with("fatal error: ") ||
-        !traced_signal(line).empty() || !message_at_level(line, "FTL").empty()) {
+    if (begins_stack_trace(line) || !message_at_level(line, "FTL").empty()) {
       summary.fatal_line = base::trim(line);
       break;
     }
@@ -134,6 +133,11 @@ std::string exit_status_suffix(const base::Result<ServerExit>& exit) {
 
 bool is_start_line(std::string_view line) {
   return message_at_level(line, "INF") == "Starting nats-server";
+}
+
+bool begins_stack_trace(std::string_view line) {
+  return line.starts_with("panic: ") || line.starts_with("fatal error: ") ||
+         !traced_signal(line).empty();
 }
 
 std::string log_of_process(const std::string& text, int pid) {

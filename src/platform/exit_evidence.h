@@ -38,6 +38,9 @@ std::string exit_status_suffix(const base::Result<ServerExit>& exit);
 // Returns whether this is the first line that a server logs.
 bool is_start_line(std::string_view line);
 
+// Returns whether this is the line with which Go reports a panic, a fatal error or a fatal signal.
+bool begins_stack_trace(std::string_view line);
+
 // Returns the lines that process `pid` wrote to a log that it shares with other processes, including
 // its stack trace. If `pid` is 0, uses the process that logged most recently.
 std::string log_of_process(const std::string& text, int pid);

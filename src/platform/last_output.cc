@@ -2,12 +2,20 @@
 #include "platform/last_output.h"
 
 #include "base/text.h"
+#include "platform/exit_evidence.h"
+
+#include <algorithm>
 
 namespace platform {
 
 namespace {
 
 constexpr int kMaxLines = 15;
+
+// Functions, source lines and registers. Source: Go's runtime/traceback.go.
+bool is_part_of_stack_trace(const std::string& line) {
+  return line.find("0x") != std::string::npos || line.find(".go:") != std::string::npos;
+}
 
 }  // namespace
 
@@ -33,12 +41,33 @@ std::string lines_of_process(const std::string& text, int pid) {
   return std::string(base::trim(base::join(result, "\n")));
 }
 
+std::string excerpt_of_output(const std::string& output, int max_lines) {
+  const auto lines = base::split(base::trim(output), '\n');
+  const auto tail = lines.end() - std::min<std::ptrdiff_t>(max_lines, std::ssize(lines));
+  const auto found = std::find_if(lines.rbegin(), lines.rend(), [](const std::string& line) {
+    return begins_stack_trace(line) || is_start_line(line);
+  });
+  if (found == lines.rend() || is_start_line(*found) || found.base() > tail)
+    return base::join({tail, lines.end()}, "\n");
+
+  const auto first = std::prev(found.base());
+  std::vector<std::string> excerpt(first, first + max_lines);
+  // A later process may have failed before it logged its start.
+  if (!is_part_of_stack_trace(lines.back())) excerpt.back() = lines.back();
+  return std::string(base::trim(base::join(excerpt, "\n")));
+}
+
 std::string format_last_lines(const std::string& lines) {
   return lines.empty() ? "" : "; last output:\n" + lines;
 }
 
+std::string fetch_excerpt(ServerControl& server, int max_lines) {
+  return excerpt_of_output(server.last_output(kExitLogLines), max_lines);
+}
+
 std::string last_output_of(ServerControl& server, const base::ProcessId& exited) {
-  const auto lines = lines_of_process(server.last_output(kMaxLines), exited.pid);
+  const auto output = lines_of_process(server.last_output(kExitLogLines), exited.pid);
+  const auto lines = excerpt_of_output(output, kMaxLines);
   return lines.empty() ? "; no output" : format_last_lines(lines);
 }
 

@@ -7,8 +7,15 @@
 
 namespace platform {
 
-// Returns the last log lines of a server that has exited, formatted for appending to an error
-// message, or "; no output" if there are none. Lines from earlier server processes are recognized
+// Returns at most `max_lines` lines that show why a server has exited. These are the last ones,
+// unless the latest server printed a longer stack trace. Then they are the beginning of that trace.
+std::string excerpt_of_output(const std::string& output, int max_lines);
+
+// Returns excerpt_of_output() for the server's output.
+std::string fetch_excerpt(ServerControl& server, int max_lines);
+
+// Returns an excerpt of the output of a server that has exited, formatted for appending to an error
+// message, or "; no output" if there is none. Lines from earlier server processes are recognized
 // by their PID prefix ("[1234] ") and omitted. This filtering is not possible in containers, where
 // the PID is always 1.
 std::string last_output_of(ServerControl& server, const base::ProcessId& exited);

@@ -406,8 +406,9 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
   const auto cause = state.failure.empty()
                          ? "the server exited immediately" + exit_status_suffix(find_exit({}))
                          : "the new container failed to start: " + state.failure;
-  return Error(ErrorCode::io,
-               fmt::format("{}: {}{}", node_.name, cause, format_last_lines(last_output(5))));
+  return Error(
+      ErrorCode::io,
+      fmt::format("{}: {}{}", node_.name, cause, format_last_lines(fetch_excerpt(*this, 5))));
 }
 
 Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& expected) {

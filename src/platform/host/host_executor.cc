@@ -557,7 +557,7 @@ Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
   const auto cause = failure.empty()
                          ? "the server exited immediately" + exit_status_suffix(find_exit({}))
                          : failure;
-  return error(ErrorCode::io, cause + format_last_lines(last_output(kMaxErrorLines)));
+  return error(ErrorCode::io, cause + format_last_lines(fetch_excerpt(*this, kMaxErrorLines)));
 }
 
 Result<void> HostExecutor::keep_alive() {

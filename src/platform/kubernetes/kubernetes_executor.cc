@@ -469,7 +469,7 @@ Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& ex
 }
 
 Error KubernetesExecutor::start_error(const Pod& pod) {
-  auto lines = pod.exited ? last_output(kMaxPodErrorLines) : std::string();
+  auto lines = pod.exited ? fetch_excerpt(*this, kMaxPodErrorLines) : std::string();
   const auto exit = find_pod_exit(pod, container_, {}, [&](Kubectl::Instance) { return lines; });
   return {ErrorCode::io,
           fmt::format("{}: Pod {} failed to start{}: {}{}",

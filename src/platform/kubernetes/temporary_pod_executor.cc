@@ -255,7 +255,8 @@ Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
     if (pod.running) return true;
     if (pod.name.empty()) return pod_error("deleted during startup");
     if (timeout.has_expired(pod)) {
-      const auto lines = pod.exited ? last_output(kMaxTemporaryPodErrorLines) : std::string();
+      const auto lines =
+          pod.exited ? fetch_excerpt(*this, kMaxTemporaryPodErrorLines) : std::string();
       return pod_error(fmt::format("failed to start: {}{}", pod.message, format_last_lines(lines)));
     }
     return false;
