@@ -6,6 +6,7 @@
 #include "output/event_format.h"
 #include "output/run_summary.h"
 #include "run/control_request.h"
+#include "run/event_clock.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -127,12 +128,14 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
   const auto& terminal = printer_.terminal();
   const auto& state = progress_.state;
   std::optional<run::Event> unprinted;  // a wait not yet printed; it is journaled only on change
+  run::EventClock event_clock(clock);
   for (;;) {
     const bool is_last_read = stop.stop_requested() || !is_active();
     const auto events = reader.read();
     if (!events || is_last_read) printer_.clear();
     if (!events) return events.error();
     for (const auto& event : *events) {
+      event_clock.advance_to(event.time);
       show(event);
       if (event.ending() != nullptr) return {};
       if (event.is<run::ClusterSampled>()) continue;
@@ -141,7 +144,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     }
     if (is_last_read) return {};
 
-    if (unprinted) unprinted->time = clock.wall();
+    if (unprinted) unprinted->time = event_clock.now();
     if (unprinted && format_ == Output::text && should_print(*unprinted))
       print_text(*std::exchange(unprinted, std::nullopt));
 
@@ -155,7 +158,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     const bool is_asking = prompt_ && state.question;  // a redraw would erase the input
     if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason &&
         !is_asking)
-      printer_.show(render(progress_, clock.wall(), terminal));
+      printer_.show(render(progress_, event_clock.now(), terminal));
     clock.wait(kFollowInterval, stop);
   }
 }

@@ -187,6 +187,7 @@ Result<Journal> Journal::reopen(const fs::path& file, const base::Clock& clock) 
 
   Journal journal(file, TRY(base::AppendFile::open(file)), events.front().run, clock);
   journal.position_ = reader.position();
+  journal.clock_.advance_to(events.back().time);
   std::erase_if(events, [](const Event& event) { return event.is<ClusterSampled>(); });
   journal.events_ = std::move(events);
   return journal;
@@ -216,7 +217,7 @@ bool Journal::append_sample(ClusterSampled sample, std::string text) {
 Result<void> Journal::write(Event& event, base::AppendFile::Sync sync) {
   event.seq = position_.seq + 1;
   event.run = run_;
-  event.time = clock_->wall();
+  event.time = clock_.now();
   const auto line = journal_line(event, position_.hash);
   TRY(file_.append(line + "\n", sync));
   position_.advance(line);

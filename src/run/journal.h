@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "run/event.h"
+#include "run/event_clock.h"
 
 #include <cstdint>
 #include <filesystem>
@@ -102,16 +103,16 @@ class Journal {
 
  private:
   Journal(fs::path path, base::AppendFile file, std::string run, const base::Clock& clock)
-      : path_(std::move(path)), run_(std::move(run)), clock_(&clock), file_(std::move(file)) {}
+      : path_(std::move(path)), run_(std::move(run)), clock_(clock), file_(std::move(file)) {}
 
   base::Result<void> write(Event& event, base::AppendFile::Sync sync);
 
   fs::path path_;
   std::string run_;
-  const base::Clock* clock_;
   std::vector<Event> events_;
   // Guards the members below it.
   std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();
+  EventClock clock_;
   base::AppendFile file_;
   JournalPosition position_;
   bool takes_samples_ = false;

@@ -80,6 +80,32 @@ class JournalFixture {
 
 TEST_SUITE_BEGIN("run: journal");
 
+TEST_CASE_FIXTURE(JournalFixture, "durations stay correct when the system clock is set back") {
+  using std::chrono::seconds;
+
+  struct AdjustedClock : support::FakeClock {
+    base::WallTime wall() const override { return FakeClock::wall() + offset; }
+
+    seconds offset{};
+  } clock;
+
+  const auto append = [](run::Journal& journal) {
+    return journal.append({.data = run::StepStarted{true}})->time;
+  };
+  auto journal = *run::Journal::create(file_, "20260101-demo", clock);
+  const auto first = append(journal);
+  CHECK(first == clock.wall());
+  clock.offset = seconds(-3600);
+  clock.advance(seconds(5));
+  CHECK(append(journal) - first == seconds(5));
+
+  auto resumed = *run::Journal::reopen(file_, clock);
+  clock.advance(seconds(2));
+  CHECK(append(resumed) - first == seconds(7));
+  clock.offset = seconds(3600);  // as after a suspend, in which the monotonic clock stands still
+  CHECK(append(resumed) == clock.wall());
+}
+
 TEST_CASE_FIXTURE(JournalFixture, "appended events are read back in order") {
   write(3);
   const auto events = *run::load_journal(file_);
