@@ -383,6 +383,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   const auto& [definition, handler] = handlers.at(command);
+  globals.command = command->get_name();
   globals.arguments = repeatable_arguments(*command, words);
   if (is_cluster_missing(*command, globals)) choose_default_cluster(*definition, globals);
   use_token_variable(globals.auth);

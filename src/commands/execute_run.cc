@@ -409,9 +409,9 @@ RunSummary run_steps(Session& session,
           .time_left = time_until(stops.deadline(), *session.clock)};
 }
 
-Result<ActiveRun> acquire_state_lock(const Settings& settings, const std::string& command) {
+Result<ActiveRun> acquire_state_lock(const Settings& settings) {
   auto store = settings.store();
-  auto holder = fmt::format("natsctl {}, process {}", command, ::getpid());
+  auto holder = fmt::format("natsctl {}, process {}", settings.command, ::getpid());
   auto lock = TRY(store.lock({.description = holder, .run = ""}));
   return ActiveRun{
       .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
@@ -456,7 +456,7 @@ std::optional<base::nanoseconds> duration_option(const std::string& name, const 
 }
 
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
-  auto active_run = acquire_state_lock(session.settings, new_run.command);
+  auto active_run = acquire_state_lock(session.settings);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
 
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
@@ -509,10 +509,9 @@ namespace {
 // Continues an existing run.
 RunSummary continue_run(Session& session,
                         const std::string& run,
-                        const std::string& command,
                         const RunOptions& options,
                         const Start& start) {
-  auto active_run = acquire_state_lock(session.settings, command);
+  auto active_run = acquire_state_lock(session.settings);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
   active_run->run = run;
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
@@ -525,8 +524,7 @@ RunSummary continue_run(Session& session,
 }  // namespace
 
 RunSummary resume(Session& session, const std::string& run, const RunOptions& options) {
-  return continue_run(
-      session, run, "resume", options, [](run::Runner& runner) { return runner.resume(); });
+  return continue_run(session, run, options, [](run::Runner& runner) { return runner.resume(); });
 }
 
 RunSummary handle_idle_run(Session& session,
@@ -534,7 +532,7 @@ RunSummary handle_idle_run(Session& session,
                            run::ControlRequest request,
                            RunOptions options) {
   options.traffic = RunOptions::Traffic::optional;
-  return continue_run(session, run, name_of(request), options, [request](run::Runner& runner) {
+  return continue_run(session, run, options, [request](run::Runner& runner) {
     return runner.handle_request(request);
   });
 }

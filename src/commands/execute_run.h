@@ -22,7 +22,7 @@ struct NewRun {
   playbook::Steps steps;
   playbook::Forecast forecast;
   std::string playbook;
-  std::string command;                    // command name, for messages and the state lock
+  std::string command;                    // command name, for messages
   std::string verified;                   // success message: "every node runs 2.10.29"
   std::vector<std::string> changes = {};  // config changes, with secrets redacted
   std::string repeats = {};               // ID of a failed run whose clients must still reconnect

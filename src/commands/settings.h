@@ -19,6 +19,7 @@ struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
   bool verbose = false;
+  std::string command;                 // the subcommand, such as "restart"
   std::vector<std::string> arguments;  // command-line arguments, without --state-dir
   run::fs::path state_dir;             // never empty
   plan::Auth auth;                     // command-line credentials; these override the plan's
