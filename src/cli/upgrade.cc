@@ -4,6 +4,7 @@
 #include "commands/upgrade.h"
 
 #include "cli/command.h"
+#include "commands/run_controls.h"
 #include "nats/version.h"
 #include "rehearsal/rehearse.h"
 #include "run/recovery_options.h"
@@ -133,7 +134,9 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
   return [options, dry_run](const Globals& globals) {
     auto& source = options->source;
     source.needs_release = source.playbook.empty();
-    return *dry_run ? commands::show_plan(globals, source) : run_operation(globals, *options);
+    if (!*dry_run) return run_operation(globals, *options);
+    return commands::show_plan(
+        globals, source, commands::controls_from(options->run_options, {}).approve);
   };
 }
 

@@ -375,6 +375,7 @@ int ask_question(const Settings& settings, const Confirmation& confirmation, std
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanSource& source,
+                run::Approve approve,
                 const std::function<int(const Review&, const std::string& overview)>& finish) {
   announce_review(settings);
   const auto [session, failure] = open_session(settings, source);
@@ -390,12 +391,17 @@ int with_review(const Settings& settings,
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(*session, review)) return exit_code;
   if (settings.output != output::Output::text) return finish(review, {});
-  const auto overview = operation_for(review).overview(*session, review);
+  const auto overview = overview_of(*session, review, approve);
   output::print(overview + "\n");
   return finish(review, overview);
 }
 
 }  // namespace
+
+std::string overview_of(const Session& session, const Review& review, run::Approve approve) {
+  return operation_for(review).overview(session, review) +
+         output::overview_of_approval(approve, review.preview.steps, session.settings.terminal());
+}
 
 void announce_review(const Settings& settings) {
   if (settings.output == output::Output::text &&
@@ -547,39 +553,45 @@ int confirm(Session& session, const Confirmation& confirmation) {
 }
 
 int check_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Review& review, const std::string& overview) {
-    const auto& plan = review.plan;
-    const bool has_target = source.names_release() || !source.playbook.empty() ||
-                            !source.maintenance.empty() ||
-                            (source.is_file() && !output::other_releases(plan, review.now).empty());
-    return print_verdict(settings,
-                         review.findings,
-                         plan.policy.accept,
-                         has_target ? std::nullopt
-                                    : rules::advise(rules::built_in_rules(),
-                                                    checks::version_facts(plan, review.now, {})),
-                         overview);
-  });
+  return with_review(settings,
+                     source,
+                     run::Approve::never,
+                     [&](const Review& review, const std::string& overview) {
+                       const auto& plan = review.plan;
+                       const bool has_target =
+                           source.names_release() || !source.playbook.empty() ||
+                           !source.maintenance.empty() ||
+                           (source.is_file() && !output::other_releases(plan, review.now).empty());
+                       return print_verdict(
+                           settings,
+                           review.findings,
+                           plan.policy.accept,
+                           has_target ? std::nullopt
+                                      : rules::advise(rules::built_in_rules(),
+                                                      checks::version_facts(plan, review.now, {})),
+                           overview);
+                     });
 }
 
-int show_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Review& review, const std::string& overview) {
-    const auto& plan = review.plan;
-    if (settings.output == output::Output::text) {
-      if (!settings.verbose) {
-        output::print_line(fmt::format("{} (-v shows them)",
-                                       base::count_of(review.preview.steps.list.size(), "step")));
-      }
-      print_verdict(settings, review.findings, plan.policy.accept, {}, overview);
-    } else {
-      auto json = playbook::to_json(plan, review.preview);
-      json.set("path", versions_of(review.path));
-      json.set("findings", output::findings_json(review.findings, plan.policy.accept));
-      output::print_line(json.dump_pretty());
-    }
-    return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
-                                                                           : run::kRefused;
-  });
+int show_plan(const Settings& settings, const PlanSource& source, run::Approve approve) {
+  return with_review(
+      settings, source, approve, [&](const Review& review, const std::string& overview) {
+        const auto& plan = review.plan;
+        if (settings.output == output::Output::text) {
+          if (!settings.verbose) {
+            output::print_line(fmt::format(
+                "{} (-v shows them)", base::count_of(review.preview.steps.list.size(), "step")));
+          }
+          print_verdict(settings, review.findings, plan.policy.accept, {}, overview);
+        } else {
+          auto json = playbook::to_json(plan, review.preview);
+          json.set("path", versions_of(review.path));
+          json.set("findings", output::findings_json(review.findings, plan.policy.accept));
+          output::print_line(json.dump_pretty());
+        }
+        return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
+                                                                               : run::kRefused;
+      });
 }
 
 }  // namespace commands

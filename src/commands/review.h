@@ -57,6 +57,9 @@ Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished = {});
 
+// Returns the overview that precedes the findings and the confirmation prompt.
+std::string overview_of(const Session& session, const Review& review, run::Approve approve);
+
 // Checks that everything named in the command-line options, such as a server to remove, exists in
 // the cluster. Returns 0 if so; otherwise prints an error and returns the exit code.
 int verify_names(const Session& session, const Review& review);
@@ -101,7 +104,7 @@ int check_plan(const Settings& settings, const PlanSource& source);
 
 // Implements `natsctl upgrade --dry-run`: prints the planned upgrade and the preflight findings
 // without changing the cluster. Returns the exit code, which is the same as that of `natsctl check`.
-int show_plan(const Settings& settings, const PlanSource& source);
+int show_plan(const Settings& settings, const PlanSource& source, run::Approve approve);
 
 // Tells an interactive user that natsctl is checking the cluster, which may take a while.
 void announce_review(const Settings& settings);

@@ -186,15 +186,17 @@ struct PromptOptions {
 int confirm_review(Session& session,
                    const playbook::Playbook& playbook,
                    const Review& review,
-                   const PromptOptions& prompt) {
+                   const PromptOptions& prompt,
+                   const RunOptions& options) {
   const auto& operation = operation_for(review);
   const bool changes = changes_anything(review.preview.steps);
   const bool needs_answer = changes || review.predecessor ||
                             !findings::blocking(review.findings, review.plan.policy.accept).empty();
-  Confirmation confirmation{.overview = operation.overview(session, review),
-                            .findings = review.findings,
-                            .action = operation.question(review),
-                            .is_confirmed = prompt.yes || !needs_answer};
+  Confirmation confirmation{
+      .overview = overview_of(session, review, controls_from(options, options.inherited).approve),
+      .findings = review.findings,
+      .action = operation.question(review),
+      .is_confirmed = prompt.yes || !needs_answer};
   if (changes && prompt.rehearse && !prompt.must_rehearse)
     confirmation.time_of_rehearsal = time_of_useful_rehearsal(review);
   if ((changes && prompt.must_rehearse) || confirmation.time_of_rehearsal)
@@ -225,7 +227,8 @@ Hop run_recovery_restart(Session& session,
   if (const auto exit_code = end_without_question(session, review)) return *exit_code;
   const auto reviewed_at = session.clock->now();
   auto recovery_restart = session.with(review.plan);
-  if (const int exit_code = confirm_review(recovery_restart, playbook, review, {.yes = yes}))
+  if (const int exit_code =
+          confirm_review(recovery_restart, playbook, review, {.yes = yes}, options))
     return exit_code;
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
   auto new_run = make_new_run(review);
@@ -303,7 +306,8 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
 
     // Confirm. The answer also holds for the next attempt.
     auto hop = session.with(review.plan);
-    if (const int exit_code = confirm_review(hop, *playbook, review, prompt)) return exit_code;
+    if (const int exit_code = confirm_review(hop, *playbook, review, prompt, options))
+      return exit_code;
     auto& temp_node = session.plan.temp_node;
     session.plan.policy.accept = hop.plan.policy.accept;
     if (temp_node) temp_node->use = hop.plan.temp_node->use;

@@ -9,10 +9,12 @@
 #include "cluster/store_recovery.h"
 #include "nats/version.h"
 #include "platform/platform.h"
+#include "playbook/compiler.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
 #include "playbook/render.h"
 #include "playbook/replacement.h"
+#include "run/approval.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -128,6 +130,19 @@ std::string describe_maintenance(const playbook::Steps& steps) {
       add_once(parts, step.args.contains(playbook::kIf) ? "a reboot if required" : "a reboot");
   }
   return base::join(parts, ", then ");
+}
+
+std::string describe_soak(const playbook::Steps& steps) {
+  Texts canaries;
+  for (const auto& step : steps.list) {
+    if (step.type().restarts_member()) add_once(canaries, step.node);
+    if (!step.gate || step.gate->name != playbook::kCanaryGate || canaries.empty()) continue;
+    if (step.gate->stable_for <= base::nanoseconds()) return {};
+    return fmt::format("{} after {}, before the other servers",
+                       base::format_duration(step.gate->stable_for),
+                       base::first_few(canaries, kMaxListed));
+  }
+  return {};
 }
 
 std::string rows(std::string_view label,
@@ -250,12 +265,26 @@ std::string overview_of_run(const plan::Plan& plan,
          row("servers", describe_unnamed_servers(plan, now), terminal) +
          row("order", describe_node_order(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
+         row("soak", describe_soak(preview.steps), terminal) +
          row("clients", describe_drains(preview.forecast), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          rows("hosts", details.host_changes, kMaxHostChanges, terminal) +
          row("caution", details.caution, terminal);
+}
+
+std::string overview_of_approval(run::Approve approve,
+                                 const playbook::Steps& steps,
+                                 const Terminal& terminal) {
+  if (approve == run::Approve::never) return {};
+  if (run::waits_before_first_step(steps))
+    return row("approval", "required before the first change", terminal);
+  if (playbook::members_of(steps).size() < 2) return {};
+  return row("approval",
+             approve == run::Approve::first_node ? "required after the first server"
+                                                 : "required between servers",
+             terminal);
 }
 
 std::string overview_of_recovery_restart(const plan::Plan& plan,
@@ -399,6 +428,7 @@ std::string overview_of_reload(const plan::Plan& plan,
                           ? ""
                           : ", because of " + base::first_few(details.restart_reasons, kMaxListed)),
              terminal) +
+         row("soak", describe_soak(steps), terminal) +
          rows("note", details.caveats, kMaxChanges, terminal) +
          row("leaves",
              followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),

@@ -39,6 +39,11 @@ std::string overview_of_run(const plan::Plan& plan,
                             const RunDetails& details,
                             const Terminal& terminal);
 
+// Returns the row that follows any overview if the run will wait for approval.
+std::string overview_of_approval(run::Approve approve,
+                                 const playbook::Steps& steps,
+                                 const Terminal& terminal);
+
 // `plan` selects all servers that the command restarts, including the faulty one.
 std::string overview_of_recovery_restart(const plan::Plan& plan,
                                          const cluster::Snapshot& now,

@@ -209,7 +209,7 @@ class StepListBuilder {
   }
 
   void add_canary_gate() {
-    auto step = make_step({kWait, {}, "canary-healthy"}, "");
+    auto step = make_step({kWait, {}, kCanaryGate}, "");
     auto& gate = *step.gate;
     gate.stable_for = plan_.policy.canary.soak.value_or(gate.stable_for);
     gate.timeout = std::max(gate.timeout, gate.stable_for + plan_.policy.gates.timeout);

@@ -21,6 +21,9 @@ namespace playbook {
 // ends.
 enum class Temp { with, with_access, access_only, without };
 
+// The gate that follows the canary nodes. Its stable_for is the soak time.
+inline constexpr const char* kCanaryGate = "canary-healthy";
+
 // Returns the steps of an upgrade. Servers that already run the target version are listed in
 // Steps::skipped.
 //
