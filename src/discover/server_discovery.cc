@@ -16,6 +16,7 @@
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "net/nats_connection.h"
+#include "net/ssh_timeouts.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -137,6 +138,11 @@ class ClusterSearch {
   };
 
   const Awaited& awaited() const { return awaited_; }
+
+  bool has_unresponsive_host() const {
+    return std::ranges::any_of(
+        host_errors_, [](const auto& entry) { return net::has_ssh_timed_out(entry.first); });
+  }
 
  private:
   std::vector<DiscoveredServer>& servers() { return found_.servers; }
@@ -580,12 +586,21 @@ class ClusterSearch {
     try_hosts(names, true);
   }
 
+  // Peers keep reporting the IP address of a dead host until its routes time out.
+  bool is_unresponsive_host(const std::string& host) const {
+    return std::ranges::any_of(host_errors_, [&](const auto& entry) {
+      return net::has_ssh_timed_out(entry.first) &&
+             net::is_same_host(host, plan::ExecutorSpec{.host = entry.first}.host_name());
+    });
+  }
+
   // Keeps only wanted members, since a host may run other servers, too.
   void try_hosts(const std::set<std::string>& hosts, bool reports_failures) {
     std::vector<std::string> destinations;
     for (const auto& host : hosts) {
       // Validate the name: it comes from a server, and ssh's ProxyCommand passes it to a shell.
       if (!plan::parse_address(plan::Address{host, 1}.text())) continue;
+      if (purpose_ == Purpose::status && is_unresponsive_host(host)) continue;
       const auto destination = ssh_names_.destination(host);
       if (!base::contains(search_.hosts, destination) && tried_.insert(destination).second)
         destinations.push_back(destination);
@@ -753,9 +768,9 @@ class ClusterSearch {
     if (peers.empty()) found_.absent = absent_meta_peers(servers());
 
     auto& missing = found_.missing;
+    const auto known_count = [&] { return std::max(missing.size(), found_.absent.size()); };
     const auto consider = [&](std::vector<MissingServer> source) {
-      if (source.size() > std::max(missing.size(), found_.absent.size()))
-        missing = std::move(source);
+      if (source.size() > known_count()) missing = std::move(source);
     };
     consider(missing_hosts());
     consider(unidentified_members_);
@@ -763,7 +778,9 @@ class ClusterSearch {
     awaited_.is_certain = !names.empty() || !found_.absent.empty() || !missing.empty();
     // A StatefulSet names all its members, and a peer that was not found may be at any route.
     if (search_.stateful_set.empty() && peers.empty()) {
-      auto routes = missing_at_addresses(unused_routes(servers()));
+      auto unused = unused_routes(servers());
+      if (unused.size() <= known_count()) unused.clear();  // each can take two timeouts
+      auto routes = missing_at_addresses(std::move(unused));
       for (auto& route : routes)
         route.is_route = true;
       consider(std::move(routes));
@@ -845,6 +862,8 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
     ClusterSearch attempt(search, access, purpose);
     found = attempt.find(urls);
+    // A server on such a host is not about to finish a restart, and `status` should be quick.
+    if (purpose == Purpose::status && attempt.has_unresponsive_host()) return true;
     const auto& awaited = attempt.awaited();
     if (awaited.is_certain) wait.timeout = timeout;
     wait.progress = fmt::format("waiting up to {} for {}, which may be restarting",

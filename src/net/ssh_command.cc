@@ -53,13 +53,13 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
   }
 
   std::vector<std::string> settings = {
-      "BatchMode=yes",          // fail instead of prompting
-      "ConnectTimeout=10",      // seconds, as below
+      "BatchMode=yes",  // fail instead of prompting
+      connection == Connection::probe ? "ConnectTimeout=1" : "ConnectTimeout=10",  // seconds
       "ServerAliveInterval=5",  // a dead host is detected after three intervals
       "ServerAliveCountMax=3",
       "LogLevel=ERROR",
   };
-  if (connection == Connection::separate) {
+  if (connection != Connection::shared) {
     settings.emplace_back("ControlPath=none");
   } else if (const auto directory = socket_directory(); !directory.empty()) {
     settings.emplace_back("ControlMaster=auto");

@@ -12,8 +12,8 @@ namespace net {
 
 // Selects the ssh connection that a command uses. `shared` reuses one persistent connection per
 // host, so that commands take milliseconds. `separate` opens a new connection that closes when the
-// command exits.
-enum class Connection { shared, separate };
+// command exits. `probe` does the same, but waits for the host for one second instead of ten.
+enum class Connection { shared, separate, probe };
 
 // Returns the start of an ssh command line: the program and its options, to which the caller
 // appends the host. The options make ssh fail instead of prompting.

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/wait.h"
 #include "net/ssh_command.h"
+#include "net/ssh_timeouts.h"
 #include "net/transport.h"
 
 #include <map>
@@ -85,10 +86,12 @@ Result<void> SshSocket::open() {
 
   // Disable keep_alive, because renewing a lease may need this socket, whose mutex is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
+  TRY(probe_after_ssh_timeout(spec_));
   auto started = base::ScopedProcess::start(argv, kSocketMarker, kOpenTimeout);
   if (!started) {
-    return started.error().code == ErrorCode::io ? ssh_error(spec_.host, started.error().what)
-                                                 : std::move(started).error().in(spec_.host);
+    if (started.error().code != ErrorCode::io) return std::move(started).error().in(spec_.host);
+    record_ssh_failure(spec_.host, started.error().what);
+    return ssh_error(spec_.host, started.error().what);
   }
 
   const auto& state = (*started)->answer();

@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "net/remote_shell.h"
 #include "net/ssh_command.h"
+#include "net/ssh_timeouts.h"
 #include "net/transport.h"
 
 #include <algorithm>
@@ -63,33 +64,38 @@ class IdleShells {
 class SshTransport final : public Transport {
  public:
   explicit SshTransport(const plan::ExecutorSpec& spec)
-      : host_(spec.host), options_(ssh_command(spec, Connection::shared)) {}
+      : spec_(spec), options_(ssh_command(spec, Connection::shared)) {}
 
   Result<base::CommandResult> run(const base::Command& command) override {
+    TRY(probe_after_ssh_timeout(spec_));
     auto result =
         RemoteShell::can_run(command) ? run_in_kept_shell(command) : run_in_own_session(command);
     if (!result && result.error().code == ErrorCode::not_found) {
       return Error(ErrorCode::not_found,
-                   host_ + ": ssh not found on this host; install the OpenSSH client");
+                   spec_.host + ": ssh not found on this host; install the OpenSSH client");
     }
-    if (!result) return std::move(result).error().in(host_);
-    if (result->status == kSshFailed) return ssh_error(host_, result->errors);
+    if (!result) return std::move(result).error().in(spec_.host);
+    if (result->status == kSshFailed) {
+      record_ssh_failure(spec_.host, result->errors);
+      return ssh_error(spec_.host, result->errors);
+    }
+    record_ssh_response(spec_.host);
     return result;
   }
 
-  std::string host() const override { return host_; }
+  std::string host() const override { return spec_.host; }
 
  private:
   std::vector<std::string> ssh_with(const std::string& line) const {
     auto argv = options_;
-    argv.insert(argv.end(), {"--", host_, line});
+    argv.insert(argv.end(), {"--", spec_.host, line});
     return argv;
   }
 
   std::string logged(const base::Command& command) const {
     return fmt::format(
         "ssh {} {}",
-        host_,
+        spec_.host,
         command.logged_as.empty() ? base::redacted_line(command.argv) : command.logged_as);
   }
 
@@ -117,7 +123,7 @@ class SshTransport final : public Transport {
     return base::run_command(command);
   }
 
-  std::string host_;
+  plan::ExecutorSpec spec_;
   std::vector<std::string> options_;
 };
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "net/socket.h"
 #include "net/ssh_command.h"
+#include "net/ssh_timeouts.h"
 #include "net/transport.h"
 #include "net/tunnel_process.h"
 
@@ -37,6 +38,7 @@ TunnelProcess::Program ssh_program(const plan::ExecutorSpec& spec) {
     return argv;
   };
   const auto explain = [host = spec.host](const std::string& errors) {
+    record_ssh_failure(host, errors);
     auto error = ssh_error(host, errors);
     if (error.code == ErrorCode::refused) error.code = ErrorCode::invalid;
     return error;
@@ -70,6 +72,7 @@ class SshTunnel final : public Tunnel {
     if (!socket) return lost();
     const auto errors = ssh_.error_size();
     const auto connected = request_socks_connection(**socket, address);
+    if (connected || connected.error().code == ErrorCode::io) record_ssh_response(host_);
     if (connected) return socket;
     if (connected.error().code == ErrorCode::io) return explain(address, ssh_.errors_since(errors));
     return Error(ErrorCode::timeout,

@@ -29,7 +29,8 @@ std::unique_ptr<Transport> local_transport();
 
 // Returns a Transport that runs commands over ssh, using the user's agent, jump hosts and known
 // hosts. It returns an error instead of prompting (BatchMode). Commands reuse one connection per
-// host (ControlMaster) and a persistent remote shell (remote_shell.h).
+// host (ControlMaster) and a persistent remote shell (remote_shell.h). After a host has timed out,
+// further commands fail quickly until it responds again (ssh_timeouts.h).
 //
 // Not thread-safe: use one Transport per thread. They still share the connection.
 // Source: ssh(1), ssh_config(5).

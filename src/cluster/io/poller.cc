@@ -43,6 +43,11 @@ constexpr auto kFirstPollDelay = std::chrono::milliseconds(20);
 // servers first. Does not apply to high-latency servers.
 constexpr auto kJoinInterval = std::chrono::milliseconds(10);
 
+// After a node has not responded for kSilentAfter, fetch() waits only kSilentNodeTimeout for it. One
+// failed request is not enough, because it may be due to a pause of a server that is also slow.
+constexpr auto kSilentAfter = std::chrono::seconds(5);
+constexpr auto kSilentNodeTimeout = std::chrono::milliseconds(100);
+
 // Keeps the connection count within the usual limit of 1,024 file descriptors.
 constexpr std::size_t kMaxNodesWithSeveralConnections = 48;
 
@@ -60,6 +65,7 @@ struct NodePoller {
   bool is_polling = false;                         // a thread is polling it
   base::Time jetstream_after = base::Time::min();  // callers need a /jsz requested after this time
   Instant finished{};                              // end of the last poll
+  base::nanoseconds silence{};  // total duration of the polls since the last response or refusal
   std::optional<Sample> latest;
   std::deque<Sample> earlier;   // oldest first
   std::uint64_t requested = 0;  // number of polls requested
@@ -230,6 +236,7 @@ struct Poller::State {
     const auto health = scaling_guards > 0 && may_reset_replicas(poller.latest)
                             ? HealthCheck::server_only
                             : HealthCheck::full;
+    const auto started = base::current_clock().now();
     lock.unlock();
     auto sample = cluster::take_sample(
         *poller.server, poller.node.name, poller.history, clock, {connections, health});
@@ -243,9 +250,11 @@ struct Poller::State {
       earlier.push_back(*std::move(poller.latest));
     while (earlier.size() > 1 && sample.taken - earlier[1].taken > kept_for)
       earlier.pop_front();
+    poller.finished = base::current_clock().now();
+    poller.silence = sample.varz || sample.refused ? base::nanoseconds()
+                                                   : poller.silence + (poller.finished - started);
     poller.latest = std::move(sample);
     poller.completed = requested;
-    poller.finished = base::current_clock().now();
     polled.notify_all();
     if (due(poller) < leader_wakes_at) wake_leader();
   }
@@ -345,12 +354,22 @@ Snapshot Poller::fetch(const Freshness& freshness) {
     const auto at = state_->pollers.find(request.poller->node.name);
     return at == state_->pollers.end() || at->second != request.poller;
   };
-  base::current_clock().wait_on(
-      state_->polled, lock, base::wait_context().stop, Instant::max(), [&] {
-        return std::ranges::all_of(requests, [&](const PollRequest& request) {
-          return request.is_complete() || is_removed(request);
-        });
-      });
+  const auto is_finished = [&](const PollRequest& request) {
+    return request.is_complete() || is_removed(request);
+  };
+  // A ScalingGuard relies on fetch() to outlast the requests in flight.
+  const auto is_silent = [&](const PollRequest& request) {
+    return request.poller->silence >= kSilentAfter && state_->scaling_guards == 0;
+  };
+  const auto wait_for_all = [&](Instant deadline, const auto& condition) {
+    base::current_clock().wait_on(state_->polled, lock, base::wait_context().stop, deadline, [&] {
+      return std::ranges::all_of(requests, condition);
+    });
+  };
+  wait_for_all(base::current_clock().now() + kSilentNodeTimeout, is_finished);
+  wait_for_all(Instant::max(), [&](const PollRequest& request) {
+    return is_finished(request) || is_silent(request);
+  });
 
   Snapshot snapshot{.nodes = {}, .cache = state_->cache};
   for (const auto& request : requests) {
@@ -361,7 +380,7 @@ Snapshot Poller::fetch(const Freshness& freshness) {
     } else {
       sample.node = request.poller->node.name;
       sample.taken = state_->clock.now();
-      sample.error = "the poll was canceled";
+      sample.error = is_silent(request) ? request.poller->latest->error : "the poll was canceled";
     }
     // Drop stale JetStream data if the poll failed before it reached /jsz.
     if (sample.jetstream && sample.jetstream->requested < jetstream_after) sample.jetstream.reset();

@@ -53,6 +53,9 @@ class Poller {
   // Polls the nodes now, and blocks until each has responded or failed. Never returns older data
   // than `freshness` allows: a part that could not be renewed is left empty, and Sample::error says
   // why. That includes a canceled WaitContext, which ends the call immediately.
+  //
+  // A node that has not responded for five seconds gets only 100 ms, and otherwise keeps its last
+  // error. Its poll continues in the background.
   [[nodiscard]] Snapshot fetch(const Freshness& freshness = {});
 
   // Like fetch(), for a caller that needs only the effect on cached() and system().

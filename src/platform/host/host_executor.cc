@@ -8,6 +8,7 @@
 #include "base/wait.h"
 #include "net/dialer.h"
 #include "net/listeners.h"
+#include "net/ssh_timeouts.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/host_exit.h"
 #include "platform/host/host_files.h"
@@ -189,7 +190,9 @@ Result<std::vector<HostResponse>> HostExecutor::run_verbs(const Verbs& verbs,
   Result<std::vector<HostResponse>> responses = std::vector<HostResponse>();
   const auto is_final = [&] {
     responses = run_verbs_once(verbs, command_options);
+    // The time to reconnect is granted once per outage, not to each command.
     return responses || responses.error().code != ErrorCode::timeout || !was_reachable_ ||
+           net::ssh_outage_duration(node_.executor.host) >= kReconnectTimeout ||
            net::tunnel_status(std::vector{node_}).is_lost();
   };
   TRY(base::wait_until({"waiting for the connection to " + transport_->host(),

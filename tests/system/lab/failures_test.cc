@@ -204,9 +204,12 @@ TEST_SUITE("exec: host failures") {
   TEST_CASE("neither a failed start nor the next one waits for the unit's RestartSec") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");
-    hosts.on("h1",
-             "printf '[Service]\\nRestartSec=1h\\nExecStartPre=test -e /run/valid\\n' "
-             ">/etc/systemd/system/nats-server.service.d/own.conf && systemctl daemon-reload");
+    host.start_foreign();
+    hosts.on("h1", "systemctl stop nats-server");
+    hosts.on(
+        "h1",
+        "printf '[Service]\\nRestart=always\\nRestartSec=1h\\nExecStartPre=test -e /run/valid\\n' "
+        ">/etc/systemd/system/nats-server.service.d/own.conf && systemctl daemon-reload");
     for (int attempt = 0; attempt < 7; ++attempt) {  // more than systemd's start limit
       const auto failed = host.executor->start({});
       REQUIRE_FALSE(failed);

@@ -105,6 +105,26 @@ TEST_SUITE("cluster: poller") {
     CHECK(fixture.poller.cached().nodes["B"].error.find("no response") != std::string::npos);
   }
 
+  TEST_CASE("a fetch stops waiting for a server that stays silent, and notices its return") {
+    PollerFixture fixture;
+    fixture.cluster.change("B", [](auto& b) { b.hangs = true; });
+    cluster::Snapshot seen;
+    support::eventually(
+        "a fetch takes less than the timeout of one request",
+        [&] {
+          const auto started = fixture.clock->now();
+          seen = fixture.poller.fetch();
+          return !seen.nodes["B"].varz && fixture.clock->now() - started < 900ms;
+        },
+        1min);
+    CHECK(seen.nodes["A"].varz);
+    CHECK_FALSE(seen.nodes["B"].refused);
+    CHECK(seen.nodes["B"].error.find("no response") != std::string::npos);
+
+    fixture.cluster.change("B", [](auto& b) { b.hangs = false; });
+    support::eventually("B responds", [&] { return fixture.poller.fetch().nodes["B"].varz; });
+  }
+
   TEST_CASE("the error text of an unhealthy server is kept on every release") {
     for (const auto* version : {"2.9.10", "2.10.27"}) {
       PollerFixture fixture;

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/ssh_timeouts.h"
+
+#include "base/environment.h"
+#include "base/files.h"
+#include "base/injected.h"
+#include "net/transport.h"
+#include "tests/support/fake_clock.h"
+#include "tests/support/temp_dir.h"
+
+#include <cstdlib>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+// An ssh that records the timeout of each attempt. It fails with the text of the file `error`, if
+// that exists.
+struct FakeSsh {
+  FakeSsh() {
+    plan::fs::permissions(dir.file("ssh", R"(#!/bin/sh
+cd "${0%/*}"
+for word; do case $word in ConnectTimeout=*) printf '%s ' "${word#*=}" >>timeouts ;; esac; done
+! cat error >&2 2>/dev/null || exit 255
+exec sh -c "$word"
+)"),
+                          plan::fs::perms::owner_all);
+    ::setenv("PATH", (dir.path().string() + ":" + path).c_str(), 1);
+  }
+
+  ~FakeSsh() {
+    ::setenv("PATH", path.c_str(), 1);
+    net::record_ssh_response(host);
+  }
+
+  base::Result<base::CommandResult> run() const {
+    return net::ssh_transport({.type = "ssh", .host = host})->run({.argv = {"true"}});
+  }
+
+  std::string timeouts() const { return base::read_or_empty(dir / "timeouts"); }
+
+  const support::TempDir dir;
+  const std::string path = base::environment_variable("PATH");
+  const std::string host = dir.path().filename().string();
+};
+
+constexpr const char* kTimedOut = "ssh: connect to host h1 port 22: Connection timed out";
+
+}  // namespace
+
+TEST_SUITE("net: ssh timeouts") {
+  TEST_CASE_FIXTURE(FakeSsh, "attempts are short after a timeout, until the host responds") {
+    dir.file("error", kTimedOut);
+    CHECK_FALSE(run());
+    const auto again = run();
+    REQUIRE_FALSE(again);
+    CHECK(again.error().code == base::ErrorCode::timeout);
+    CHECK(timeouts() == "10 1 ");
+
+    plan::fs::remove(dir / "error");
+    CHECK(run());
+    CHECK_FALSE(net::has_ssh_timed_out(host));
+  }
+
+  TEST_CASE_FIXTURE(FakeSsh, "a refused connection does not shorten the next attempt") {
+    dir.file("error", "ssh: connect to host h1 port 22: Connection refused");
+    CHECK_FALSE(run());
+    CHECK_FALSE(run());
+    CHECK(timeouts() == "10 10 ");
+  }
+
+  TEST_CASE_FIXTURE(FakeSsh, "a host that is too slow for short attempts gets a full one again") {
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    const base::Injected<base::Clock> injected(clock);
+    dir.file("error", kTimedOut);
+    net::record_ssh_failure(host, kTimedOut);
+    clock.advance(std::chrono::seconds(15));
+    CHECK_FALSE(run());
+    CHECK(timeouts() == "1 ");
+    CHECK(net::ssh_outage_duration(host) >= std::chrono::seconds(15));
+    clock.advance(std::chrono::seconds(5));
+    CHECK_FALSE(net::has_ssh_timed_out(host));
+  }
+}
