@@ -42,7 +42,20 @@ TEST_CASE("a seed always selects the same faults, and all kinds occur") {
       CHECK((fault.node.empty() || nodes.insert(fault.node).second));
     }
   }
-  CHECK(kinds.size() == faults::fault_kinds().size());
+  CHECK_FALSE(kinds.contains("gateways-stay-cut"));
+  CHECK(kinds.size() == faults::fault_kinds().size() - 1);
+}
+
+TEST_CASE("the gateways of a super-cluster are cut, which is no server's fault") {
+  auto plan = plan_of({"A", "B", "C", "D"});
+  plan.nodes[2].cluster = plan.nodes[3].cluster = "west";
+  std::set<std::string> victims;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    for (const auto& fault : faults::draw_faults(seed, plan, steps_of(plan))) {
+      if (fault.kind == "gateways-stay-cut") victims.insert(fault.node);
+    }
+  }
+  CHECK(victims == std::set<std::string>{""});
 }
 
 TEST_CASE("natsctl is also killed at the records within and between steps") {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/message_ledger.h"
 #include "tests/system/faults/scenario.h"
+#include "tests/system/faults/verify/summary.h"
+
+#include <numeric>
 
 #include <doctest/doctest.h>
 
@@ -23,6 +26,12 @@ run::RunPaused lost_messages(std::int64_t count) {
   probe::ProbeResult ledger;
   ledger.handover.lost = count;
   return {{.reason = run::Reason::messages_lost, .traffic = ledger}};
+}
+
+// Returns whether the summary violates I40, if the run pauses at second 140.
+bool is_untrue(Scenario scenario, const std::string& summary) {
+  scenario.exit_natsctl(140, run::Reason::step_failed, summary);
+  return scenario.violated().contains(40);
 }
 
 }  // namespace
@@ -277,17 +286,133 @@ TEST_CASE("a server is reverted: I38, unless the fault was its own") {
     scenario.step("B/restart-node", 121, 127);
     scenario.drain("B", 122);
     CHECK(scenario.violated().contains(38) == (victim == "A"));
+    scenario.evidence.disturbances.back().peer = "C";  // a cut route
+    CHECK(scenario.violated().contains(38));
   }
 }
 
+TEST_CASE("a server without a fault is marked as failed: I38") {
+  const auto violated = [](const std::string& marks) {
+    auto scenario = two_upgraded();
+    scenario.disturb(Disturbance::Effect::gateways_cut, "", 117, 141);
+    scenario.disturb(Disturbance::Effect::server_impaired, "B", 117, 141);
+    scenario.evidence.disturbances.back().peer = "C";
+    scenario.exit_natsctl(140, run::Reason::step_failed, marks);
+    return scenario.violated();
+  };
+  CHECK(violated("✓ A 6s   ✗ B   ✗ C") == Numbers{});
+  CHECK(violated("✗ B   ✗ A") == Numbers{38});
+}
+
+TEST_CASE("the summary calls a stream offline that clients can use: I40") {
+  auto scenario = two_upgraded();
+  scenario.outage("APP/JOBS", 110, 113);
+  scenario.outage("APP/ORDERS", 137, 150);
+  CHECK_FALSE(is_untrue(scenario, "  Streams that are offline: APP/ORDERS"));
+  CHECK(is_untrue(scenario, "  Streams that are offline: APP/JOBS, APP/ORDERS"));
+  CHECK(is_untrue(scenario, "  Streams without a leader: APP/JOBS"));
+  CHECK(is_untrue(scenario, "  Streams without a leader: APP/ORDERS and 1 more"));
+}
+
+TEST_CASE("the summary neither names nor counts a stream that is offline: I40") {
+  auto scenario = two_upgraded();
+  for (const auto* stream : {"APP/A", "APP/B", "APP/C"})
+    scenario.outage(stream, 120, 150);
+  const std::string outage = "\nR1 and R2 streams have been offline for up to 21s, and still are";
+  CHECK_FALSE(is_untrue(scenario, "Streams that are offline: APP/A, APP/B and 1 more" + outage));
+  CHECK(is_untrue(scenario, "Streams that are offline: APP/A, APP/B" + outage));
+  CHECK(is_untrue(scenario, outage));
+}
+
+TEST_CASE("the summary omits or understates an outage: I40") {
+  auto scenario = two_upgraded();
+  scenario.outage("APP/ORDERS", 110, 130);
+  CHECK(is_untrue(scenario, "No application impact seen"));
+  CHECK(is_untrue(scenario, "R1 and R2 streams were offline for up to 1s"));
+  CHECK_FALSE(is_untrue(scenario, "R1 and R2 streams were offline for up to 19s"));
+  CHECK_FALSE(is_untrue(scenario, "Stream APP/ORDERS had no leader for at least 12s"));
+  CHECK_FALSE(is_untrue(scenario, "natsctl could not see the cluster for 18s; any outage"));
+}
+
+TEST_CASE("an outage need not be reported if it is short, earlier, or of the clients alone") {
+  auto scenario = two_upgraded();
+  scenario.outage("APP/ORDERS", 80, 103);
+  scenario.outage("APP/ORDERS", 104, 109);
+  scenario.outage("APP/ORDERS", 120, 150);
+  CHECK(is_untrue(scenario, ""));
+  scenario.starve_clients(122, 139);
+  CHECK_FALSE(is_untrue(scenario, ""));
+}
+
+TEST_CASE("a member is stopped after a response that stops none: I40") {
+  for (const std::string response : {"wait", "pause", "back-out"}) {
+    CAPTURE(response);
+    auto scenario = two_upgraded();
+    scenario.decide(118, response);
+    CHECK_FALSE(is_untrue(scenario, ""));
+    auto continued = scenario;
+    continued.upgrade("C", 120);
+    CHECK(is_untrue(continued, "") == (response != "wait"));
+    scenario.drain("B", 120);
+    CHECK(is_untrue(scenario, ""));
+  }
+}
+
+TEST_CASE("neither a recovery nor a refusal follows the decision to revert: I40") {
+  for (const auto* response : {"revert", "roll-back"}) {
+    auto scenario = two_upgraded();
+    scenario.decide(118, response);
+    CHECK(is_untrue(scenario, ""));
+    CHECK_FALSE(is_untrue(scenario, "B was not rolled back and is still running: no quorum"));
+    scenario.event(run::RecoveryStarted{}, 120, "B/restart-node");
+    CHECK_FALSE(is_untrue(scenario, ""));
+  }
+}
+
+TEST_CASE("a run pauses after the decision to abort, or succeeds after that to pause: I40") {
+  auto aborted = two_upgraded();
+  aborted.decide(118, "abort");
+  CHECK(is_untrue(aborted, ""));
+  auto paused = two_upgraded();
+  paused.upgrade("C", 120);
+  paused.decide(130, "pause");
+  paused.exit_natsctl(140, run::Reason::succeeded, "");
+  CHECK(paused.violated() == Numbers{40});
+}
+
+TEST_CASE("a printed command fails although its cause was repaired, or there is none: I25") {
+  auto scenario = two_upgraded();
+  auto& natsctl = scenario.exit_natsctl(140, run::Reason::step_failed, "");
+  natsctl.is_printed_command = true;
+  natsctl.last_fault = fault_tests::time_at(99);
+  CHECK(scenario.violated() == Numbers{25});
+  natsctl.last_fault = fault_tests::time_at(110);
+  CHECK(scenario.violated() == Numbers{});
+  SUBCASE("a usage error") {
+    natsctl.exit_code = run::kUsageError;
+  }
+  SUBCASE("no command") {
+    natsctl.output = "To abort the run: natsctl abort first\n";
+  }
+  CHECK(scenario.violated() == Numbers{25});
+}
+
+TEST_CASE("the command to continue follows its label, or is on the next line") {
+  for (const auto* option : {"To keep waiting:   natsctl resume 'a: b'\n",
+                             "To continue once fixed:\n  natsctl resume 'a: b'\n"})
+    CHECK(verify::read_summary(option).command_to_continue == "natsctl resume 'a: b'");
+}
+
 TEST_CASE("every invariant has either a check or a reason why it is not verified") {
-  int number = 0;
+  std::vector<int> numbers;
   for (const auto& invariant : verify::invariants()) {
-    number = number == 22 ? 37 : number + 1;
-    CHECK(invariant.number == number);
+    numbers.push_back(invariant.number);
     CHECK(invariant.scope.starts_with("not verified: ") == !invariant.check);
   }
-  CHECK(number == 38);
+  std::vector<int> expected(22);
+  std::iota(expected.begin(), expected.end(), 1);
+  expected.insert(expected.end(), {25, 37, 38, 40});
+  CHECK(numbers == expected);
 }
 
 TEST_SUITE_END();

@@ -4,6 +4,7 @@
 #include "playbook/step.h"
 
 #include <ctime>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -13,17 +14,17 @@ namespace {
 
 constexpr std::int64_t kBegin = 1'790'000'000;  // seconds since 1970
 
-base::WallTime time_at(double second) {
-  return base::WallTime(std::chrono::seconds(kBegin)) +
-         std::chrono::milliseconds(static_cast<std::int64_t>(second * 1000));
-}
-
 // Each node has the route port 6000 plus its position.
 int port_of(const std::string& node) {
   return 6000 + node.front() - 'A';
 }
 
 }  // namespace
+
+base::WallTime time_at(double second) {
+  return base::WallTime(std::chrono::seconds(kBegin)) +
+         std::chrono::milliseconds(static_cast<std::int64_t>(second * 1000));
+}
 
 Scenario::Scenario() {
   auto& plan = evidence.plan;
@@ -122,6 +123,40 @@ void Scenario::disturb(verify::Disturbance::Effect effect,
                        double from,
                        double until) {
   evidence.disturbances.push_back({effect, node, time_at(from), time_at(until)});
+}
+
+verify::Invocation& Scenario::exit_natsctl(double second,
+                                           run::Reason reason,
+                                           const std::string& summary) {
+  const bool succeeded = reason == run::Reason::succeeded;
+  event(succeeded ? run::EventData(run::RunFinished{{.reason = reason}})
+                  : run::RunPaused{{.reason = reason}},
+        second);
+  const auto& events = evidence.runs.back();
+  const auto first = static_cast<std::ptrdiff_t>(std::exchange(earlier_events_, events.size()));
+  evidence.invocations.push_back(
+      {.events = {events.begin() + first, events.end()},
+       .output = "12:00:00  ✗ A  an earlier line\n\n" + summary +
+                 (succeeded ? "" : "\nTo continue: natsctl resume first\n"),
+       .log = std::exchange(natsctl_log_, {}),
+       .exited = time_at(second + 0.1),
+       .exit_code = run::exit_code_of(reason)});
+  return evidence.invocations.back();
+}
+
+void Scenario::decide(double second, const std::string& response) {
+  auto time = base::format_time(time_at(second));
+  time.pop_back();  // the log has a numeric time zone
+  natsctl_log_ +=
+      fmt::format("{}+00:00 [7] info decision: response={} evidence=none\n", time, response);
+}
+
+void Scenario::outage(const std::string& stream, double from, double until) {
+  evidence.availability.outages.push_back({stream, {time_at(from), time_at(until)}});
+}
+
+void Scenario::starve_clients(double from, double until) {
+  evidence.availability.unobserved.push_back({time_at(from), time_at(until)});
 }
 
 std::set<int> Scenario::violated() const {

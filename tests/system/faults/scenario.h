@@ -10,6 +10,8 @@
 // Handwritten journals and server logs for tests of the verification.
 namespace fault_tests {
 
+base::WallTime time_at(double second);
+
 // An upgrade of the nodes A, B and C from 1.0 to 2.0, timed in seconds after an arbitrary time. The
 // servers have been running with 1.0 since second 0.
 class Scenario {
@@ -40,6 +42,17 @@ class Scenario {
                double from,
                double until);
 
+  // Ends a natsctl process that has recorded the events since the previous one. Unless it succeeded,
+  // it pauses the run and prints a command to continue after `summary`.
+  verify::Invocation& exit_natsctl(double second, run::Reason reason, const std::string& summary);
+
+  // Logs a response in the natsctl.log of the current process.
+  void decide(double second, const std::string& response);
+
+  // What the test's clients see.
+  void outage(const std::string& stream, double from, double until);
+  void starve_clients(double from, double until);
+
   // Returns the numbers of the violated invariants.
   std::set<int> violated() const;
 
@@ -48,6 +61,8 @@ class Scenario {
  private:
   std::map<std::string, std::string> logs_;
   std::map<std::string, int> pids_;
+  std::string natsctl_log_;
+  std::size_t earlier_events_ = 0;  // of the natsctl processes that have exited
 };
 
 }  // namespace fault_tests

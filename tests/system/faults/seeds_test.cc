@@ -13,12 +13,15 @@ TEST_SUITE("faults: seeds") {
     const auto results = faults::run_seeds({.natsctl = support::in_build("natsctl"),
                                             .plan = testbed.plan(),
                                             .evidence = testbed.path("evidence"),
-                                            .first_seed = 7});
+                                            .first_seed = 39,
+                                            .numbers = {2}});
     REQUIRE_MESSAGE(results, (results ? "" : results.error().what));
     REQUIRE(results->size() == 1);
     const auto& result = results->front();
     CAPTURE(result.report);
     CHECK(result.violations.empty());
-    CHECK(result.report.starts_with("seed 7\n  1. "));
+    CHECK(result.report.starts_with("seed 39\n  1. "));
+    // The run stops, and is continued with the command that natsctl prints.
+    CHECK(result.report.find("the server exited immediately") != std::string::npos);
   }
 }

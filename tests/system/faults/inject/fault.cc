@@ -24,6 +24,10 @@ bool is_down_during(const playbook::Step& step) {
                                         type.effect == playbook::Effect::selects_release);
 }
 
+bool cuts_gateways(const FaultKind& kind) {
+  return kind.effect == verify::Disturbance::Effect::gateways_cut;
+}
+
 class Draw {
  public:
   Draw(std::uint64_t seed, const plan::Plan& plan, playbook::Steps steps)
@@ -56,7 +60,8 @@ class Draw {
   std::optional<Fault> fault_of(Group group) {
     std::vector<const FaultKind*> kinds;
     for (const auto& kind : fault_kinds()) {
-      if (kind.group == group) kinds.push_back(&kind);
+      if (kind.group == group && (!cuts_gateways(kind) || plan_.clusters().size() > 1))
+        kinds.push_back(&kind);
     }
     Fault fault{.kind = std::string(one_of(kinds)->name)};
     const auto& step = steps_.list[number_below(steps_.list.size())];
@@ -64,6 +69,7 @@ class Draw {
     fault.step = step.id;
     if (find_kind(fault.kind).begins_at_any_record)
       fault.later_records = number_below(kMaxLaterRecords + 1);
+    if (cuts_gateways(find_kind(fault.kind))) return fault;
     if (group == Group::natsctl && !find_kind(fault.kind).effect) return fault;
     // The victim may be the step's own server, unless natsctl is replacing its process.
     fault.node = another_node(group == Group::server && is_down_during(step) ? step.node : "");

@@ -16,7 +16,7 @@ namespace faults {
 // not started.
 struct Fault {
   std::string kind;       // a row of fault_kinds()
-  std::string node = {};  // the affected node; empty for faults of natsctl itself
+  std::string node = {};  // the affected node; empty for faults of natsctl or of the gateways
   std::string_view event = run::StepStarted::kName;
   std::string step = {};          // empty: any event of that kind
   std::size_t later_records = 0;  // begins this many records after that event, whatever their kind

@@ -115,6 +115,8 @@ class RouteCut final : public NodeFault {
 
   void tick() override { static_cast<void>(cut()); }
 
+  std::string peer() const override { return others_.size() == 1 ? others_.front()->name : ""; }
+
   Result<void> cut() const {
     for (const auto* other : others_) {
       TRY(close(node_, *other));
@@ -140,6 +142,77 @@ auto cut_routes(std::size_t peers) {
     return std::unique_ptr<ActiveFault>(std::move(cut));
   };
 }
+
+// Closes all gateway connections as soon as they are established.
+class GatewayCut final : public ActiveFault {
+ public:
+  explicit GatewayCut(const Sandbox& sandbox) : sandbox_(sandbox) {}
+
+  void tick() override { static_cast<void>(cut()); }
+
+  Result<void> cut() const {
+    for (const auto& node : sandbox_.plan.nodes)
+      TRY(close_inbound(node));
+    if (sandbox_.plan.temp_node) TRY(close_inbound(sandbox_.plan.temp_node->node));
+    return {};
+  }
+
+ private:
+  Result<void> close_inbound(const plan::Node& node) const {
+    constexpr int kGatewayOffset = 3;  // see place_server() in src/rehearsal/sandbox_plan.cc
+    const auto server = sandbox_.server(node.name);
+    if (server) TRY(close_connections(server->id.pid, node.client.port + kGatewayOffset));
+    return {};
+  }
+
+  const Sandbox& sandbox_;
+};
+
+BeginResult cut_gateways(Sandbox& sandbox, const Fault&) {
+  auto cut = std::make_unique<GatewayCut>(sandbox);
+  TRY(cut->cut());
+  return std::unique_ptr<ActiveFault>(std::move(cut));
+}
+
+// Stands for a release that passes the checks of its version and config, but cannot start.
+constexpr std::string_view kFailingServer = R"(#!/bin/sh
+for word; do
+  case $word in -t | -v | --version | --signal | -sl) exec "$0.intact" "$@" ;; esac
+done
+echo "nats-server: cannot start" >&2
+exit 1
+)";
+
+// Replaces the binary of the new release once it is activated, when its checksum has been verified.
+class FailedStart final : public NodeFault {
+ public:
+  using NodeFault::NodeFault;
+
+  ~FailedStart() override {
+    std::error_code failed;
+    if (is_replaced_) fs::rename(intact(), binary(), failed);
+  }
+
+  void tick() override {
+    std::error_code failed;
+    if (is_replaced_ || !fs::equivalent(node_.executor.dir / "current", release(), failed)) return;
+    fs::rename(binary(), intact(), failed);
+    is_replaced_ = !failed;
+    if (is_replaced_)
+      static_cast<void>(base::write_file(binary(), kFailingServer, base::FileMode::executable));
+  }
+
+ private:
+  fs::path release() const {
+    return node_.executor.dir / "releases" / sandbox_.plan.release.version;
+  }
+
+  fs::path binary() const { return release() / "nats-server"; }
+
+  fs::path intact() const { return release() / "nats-server.intact"; }
+
+  bool is_replaced_ = false;
+};
 
 // Kills the new release some seconds after each start, and starts it again like a supervisor.
 class CrashLoop final : public NodeFault {
@@ -276,10 +349,7 @@ class Disconnected final : public ActiveFault {
 };
 
 Result<void> manage_over_ssh(Sandbox& sandbox, const Fault& fault) {
-  const auto directory = sandbox.directory / "bin";
-  TRY(base::create_directory(directory));
-  TRY(base::write_file(directory / "ssh", kSsh, base::FileMode::executable));
-  sandbox.search_path = directory;
+  TRY(base::write_file(sandbox.bin_directory() / "ssh", kSsh, base::FileMode::executable));
   for (auto& node : sandbox.plan.nodes) {
     if (node.name != fault.node) continue;
     node.executor.type = "ssh";
@@ -349,6 +419,16 @@ const std::vector<FaultKind>& fault_kinds() {
        .effect = Effect::server_impaired,
        .duration = kDuration,
        .begin = cut_routes(1)},
+      {.name = "route-stays-cut",
+       .meaning = "two servers have no route to each other until natsctl has paused",
+       .group = Group::server,
+       .effect = Effect::server_impaired,
+       .begin = cut_routes(1)},
+      {.name = "gateways-stay-cut",
+       .meaning = "the clusters have no gateways to each other until natsctl has paused",
+       .group = Group::server,
+       .effect = Effect::gateways_cut,
+       .begin = cut_gateways},
       {.name = "server-isolated",
        .meaning = "a server loses its routes to all other members",
        .group = Group::server,
@@ -381,6 +461,11 @@ const std::vector<FaultKind>& fault_kinds() {
        .group = Group::release,
        .effect = Effect::start_fails,
        .begin = defective_release(SIGKILL, 0s)},
+      {.name = "release-fails-to-start",
+       .meaning = "the new release exits with an error before it listens on any port",
+       .group = Group::release,
+       .effect = Effect::start_fails,
+       .begin = begin<FailedStart>},
       {.name = "release-crash-loops",
        .meaning = "the new release crashes some seconds after each start, under a supervisor",
        .group = Group::release,
@@ -433,7 +518,7 @@ const std::vector<FaultKind>& fault_kinds() {
        .prepare = manage_over_ssh,
        .begin = [](Sandbox& sandbox, const Fault&) -> BeginResult {
          return std::unique_ptr<ActiveFault>(
-             std::make_unique<Disconnected>(fs::path(sandbox.search_path) / "disconnected"));
+             std::make_unique<Disconnected>(sandbox.bin_directory() / "disconnected"));
        }},
   };
   return table;

@@ -20,6 +20,9 @@ class ActiveFault {
 
   // Called every few milliseconds, and at every event before natsctl continues.
   virtual void tick() {}
+
+  // See verify::Disturbance::peer.
+  virtual std::string peer() const { return {}; }
 };
 
 // What a fault affects. A run has at most one fault of each group.

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/proc.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "plan/plan_writer.h"
 #include "platform/local_records.h"
@@ -11,6 +12,8 @@
 #include "run/run_store.h"
 #include "tests/system/faults/inject/fault_kinds.h"
 #include "tests/system/faults/inject/natsctl_process.h"
+#include "tests/system/faults/inject/stream_watch.h"
+#include "tests/system/faults/verify/summary.h"
 
 #include <algorithm>
 #include <list>
@@ -138,26 +141,25 @@ class FaultRun {
   base::Result<FaultRunResult> run() {
     TRY(prepare());
     recorder_.emplace(sandbox_);
+    StreamWatch watch(sandbox_);
     bool succeeded = false;
+    verify::Invocation next{.command = upgrade_command(sandbox_.state_directory())};
     for (int attempt = 0; attempt < kMaxAttempts && !succeeded && !stop_.stop_requested();) {
-      const auto code = run_natsctl();
-      succeeded = code == run::kSuccess;
-      if (sandbox_.kill_natsctl) {
-        sandbox_.kill_natsctl = false;
-        continue;
-      }
-      ++attempt;
-      if (!succeeded) {
-        note(fmt::format("natsctl stopped with exit code {}: {}", code, last_message()));
+      const auto& natsctl = invocations_.emplace_back(TRY(run_natsctl(next)));
+      succeeded = natsctl.exit_code == run::kSuccess;
+      if (!std::exchange(sandbox_.kill_natsctl, false) && !succeeded) {
+        ++attempt;
+        note(fmt::format(
+            "natsctl stopped with exit code {}: {}", natsctl.exit_code, last_message()));
         wait_for_second();
-        active_faults_.clear();  // repairs the causes
-        end_disturbances();
-        accepts_missing_clients_ |= has_fault_hidden_clients();
+        repair();
       }
+      next = invocation_after(natsctl);
     }
+    availability_ = watch.finish();
+    note_outages();
     wait_for_second();
-    active_faults_.clear();
-    end_disturbances();
+    repair();
     if (stop_.stop_requested()) return base::Error(base::ErrorCode::canceled, "interrupted");
     std::ranges::copy(sandbox_.crashes, std::back_inserter(result_.disturbances));
     verify(succeeded);
@@ -166,6 +168,14 @@ class FaultRun {
 
  private:
   void note(std::string text) { result_.notes.push_back(std::move(text)); }
+
+  void note_outages() {
+    std::map<std::string, base::nanoseconds> longest;
+    for (const auto& [stream, period] : availability_.outages)
+      longest[stream] = std::max(longest[stream], period.until - period.from);
+    for (const auto& [stream, length] : longest)
+      note(fmt::format("longest outage of {}: {}", stream, base::format_seconds(length)));
+  }
 
   // Returns the text of the last event, or the last line of natsctl's errors if there was none.
   std::string last_message() const {
@@ -183,6 +193,10 @@ class FaultRun {
   }
 
   base::Result<void> prepare() {
+    TRY(base::create_directory(sandbox_.bin_directory()));
+    std::error_code failed;
+    fs::create_symlink(sandbox_.natsctl, sandbox_.bin_directory() / "natsctl", failed);
+    if (failed) return base::Error(base::ErrorCode::io, "cannot link natsctl: " + failed.message());
     for (auto at = pending_.begin(); at != pending_.end();) {
       const auto& kind = find_kind((*at)->kind);
       const auto prepared = kind.prepare ? kind.prepare(sandbox_, **at) : base::Result<void>();
@@ -194,11 +208,8 @@ class FaultRun {
 
   fs::path plan_file() const { return sandbox_.directory / "upgrade.yaml"; }
 
-  std::vector<std::string> upgrade_arguments(const fs::path& state) const {
-    std::vector<std::string> arguments = {
-        "--state-dir", state.string(), "upgrade", "--yes", plan_file().string()};
-    if (accepts_missing_clients_) arguments.emplace_back("--accept=missing-clients");
-    return arguments;
+  std::string upgrade_command(const fs::path& state) const {
+    return base::shell_line({"natsctl", "--state-dir", state, "upgrade", "--yes", plan_file()});
   }
 
   // Returns the newest run that can be resumed; empty: none.
@@ -211,30 +222,67 @@ class FaultRun {
     return resumable ? runs.back() : std::string();
   }
 
-  // Starts or resumes the upgrade and injects the faults. Returns the exit code.
-  int run_natsctl() {
-    last_text_.clear();
+  // Returns what an operator runs next: the command that natsctl has printed, if there is one.
+  verify::Invocation invocation_after(const verify::Invocation& previous) const {
+    const auto summary = verify::read_summary(previous.output);
+    const auto& printed = has_fault_hidden_clients() && !summary.command_to_accept.empty()
+                              ? summary.command_to_accept
+                              : summary.command_to_continue;
+    if (!previous.was_killed && !printed.empty())
+      return {.command = printed, .is_printed_command = true};
+    if (!previous.was_killed && previous.events.empty())
+      return {.command = previous.command, .is_printed_command = previous.is_printed_command};
+
     const auto run = run_to_resume();
     const auto state = sandbox_.state_directory();
-    const auto arguments =
-        run.empty() ? upgrade_arguments(state)
-                    : std::vector<std::string>{"--state-dir", state.string(), "resume", run};
-    auto natsctl = NatsctlProcess::start(
-        sandbox_.natsctl, arguments, sandbox_.search_path, sandbox_.directory / "natsctl.log");
-    if (!natsctl) {
-      note(natsctl.error().what);
-      return run::kInternalError;
+    if (run.empty()) return {.command = upgrade_command(state)};
+    return {.command = base::shell_line({"natsctl", "--state-dir", state, "resume", run})};
+  }
+
+  // Adds the result of a process that has exited. Its output begins at `offset` in `output`.
+  static void record_exit(verify::Invocation& invocation,
+                          NatsctlProcess& process,
+                          const fs::path& state,
+                          const fs::path& output,
+                          std::size_t offset) {
+    invocation.exited = now();
+    invocation.exit_code = process.exit_code().value_or(-1);
+    invocation.output = base::read_or_empty(output).substr(offset);
+    if (invocation.events.empty()) return;
+    const auto log =
+        run::RunStore(state).run_directory(invocation.events.back().run) / "natsctl.log";
+    const auto own = fmt::format(" [{}] ", process.pid());
+    for (const auto& line : base::split(base::read_or_empty(log), '\n')) {
+      if (line.find(own) != std::string::npos) invocation.log += line + "\n";
     }
+  }
+
+  // Executes the command and injects the faults. Returns the invocation with its result.
+  base::Result<verify::Invocation> run_natsctl(verify::Invocation invocation) {
+    last_text_.clear();
+    const auto output = sandbox_.directory / "natsctl.log";
+    const auto offset = base::read_or_empty(output).size();
+    auto natsctl = TRY(NatsctlProcess::start(invocation.command, sandbox_.bin_directory(), output));
+    follow(natsctl, invocation.events);
+    invocation.was_killed = !natsctl.exit_code();
+    natsctl.kill();
+    record_exit(invocation, natsctl, sandbox_.state_directory(), output, offset);
+    invocation.last_fault = last_fault_;
+    return invocation;
+  }
+
+  // Returns when natsctl has exited, or must be killed.
+  void follow(NatsctlProcess& natsctl, std::vector<run::Event>& events) {
     auto last_event = Clock::now();
     while (!stop_.stop_requested() && Clock::now() - last_event < kMaxDuration) {
-      const auto record = natsctl->next_record(kTick);
+      const auto record = natsctl.next_record(kTick);
       tick();
       if (!record) {
-        if (const auto code = natsctl->exit_code()) return *code;
+        if (natsctl.exit_code()) return;
         continue;
       }
       last_event = Clock::now();
-      const auto& event = record->event;
+      const auto& event = events.emplace_back(record->event);
       if (!event.text.empty()) last_text_ = event.text.substr(0, event.text.find('\n'));
       recorder_->update();
       if (!record->is_synced)
@@ -242,10 +290,8 @@ class FaultRun {
       if (begin_faults(event)) wait_until_noticeable();
       if (sandbox_.kill_natsctl) break;
       if (std::exchange(sandbox_.start_second, false)) start_second();
-      natsctl->acknowledge();
+      natsctl.acknowledge();
     }
-    natsctl->kill();
-    return *natsctl->exit_code();
   }
 
   // Returns whether a server was affected.
@@ -266,7 +312,8 @@ class FaultRun {
       const auto until =
           kind.duration == 0ms ? Clock::time_point::max() : Clock::now() + kind.duration;
       if (kind.effect) {
-        result_.disturbances.push_back({*kind.effect, fault->node, from, WallTime::max()});
+        result_.disturbances.push_back(
+            {*kind.effect, fault->node, from, WallTime::max(), (*active)->peer()});
         affected = kind.group == Group::server;
       }
       active_faults_.push_back(
@@ -288,6 +335,7 @@ class FaultRun {
   }
 
   void tick() {
+    if (!active_faults_.empty()) last_fault_ = now();
     active_faults_.remove_if([&](InjectedFault& fault) {
       if (fault.active) fault.active->tick();
       if (Clock::now() < fault.until) return false;
@@ -297,24 +345,30 @@ class FaultRun {
     });
   }
 
-  void end_disturbances() {
+  void repair() {
+    if (active_faults_.empty()) return;
+    active_faults_.clear();
+    last_fault_ = now();
     for (auto& disturbance : result_.disturbances)
       disturbance.until = std::min(disturbance.until, now());
   }
 
   void start_second() {
-    auto arguments = upgrade_arguments(sandbox_.second_state_directory());
-    auto started = NatsctlProcess::start(sandbox_.natsctl,
-                                         arguments,
-                                         sandbox_.search_path,
-                                         sandbox_.directory / "second-natsctl.log");
+    const auto state = sandbox_.second_state_directory();
+    const auto output = sandbox_.directory / "second-natsctl.log";
+    second_invocation_ = {.command = upgrade_command(state)};
+    auto started =
+        NatsctlProcess::start(second_invocation_.command, sandbox_.bin_directory(), output);
     if (!started) return note(started.error().what);
-    second_ =
-        std::jthread([this, process = *std::move(started)](const std::stop_token& end) mutable {
+    second_ = std::jthread(
+        [this, state, output, process = *std::move(started)](const std::stop_token& end) mutable {
           while (!end.stop_requested() && !process.exit_code()) {
-            if (process.next_record(kTick)) process.acknowledge();
+            const auto record = process.next_record(kTick);
+            if (!record) continue;
+            second_invocation_.events.push_back(record->event);
+            process.acknowledge();
           }
-          second_code_ = process.exit_code().value_or(-1);
+          record_exit(second_invocation_, process, state, output, 0);
         });
   }
 
@@ -322,7 +376,8 @@ class FaultRun {
     if (!second_.joinable()) return;
     const std::stop_callback ended(stop_, [this] { second_.request_stop(); });
     second_.join();
-    note(fmt::format("the second natsctl exited with code {}", second_code_.load()));
+    note(fmt::format("the second natsctl exited with code {}", second_invocation_.exit_code));
+    invocations_.push_back(std::move(second_invocation_));
   }
 
   std::vector<std::vector<run::Event>> journals_in(const fs::path& state) const {
@@ -343,7 +398,9 @@ class FaultRun {
                               .disturbances = result_.disturbances,
                               .streams = sandbox_.streams,
                               .contexts = recorder_->contexts(),
-                              .unsynced = unsynced_};
+                              .unsynced = unsynced_,
+                              .invocations = {invocations_.begin(), invocations_.end()},
+                              .availability = availability_};
     for (auto& journal : journals_in(sandbox_.second_state_directory()))
       evidence.runs.push_back(std::move(journal));
     for (const auto& node : sandbox_.plan.nodes) {
@@ -369,9 +426,11 @@ class FaultRun {
   std::list<InjectedFault> active_faults_;
   std::optional<ServerRecorder> recorder_;
   std::vector<std::string> unsynced_;
-  bool accepts_missing_clients_ = false;
-  std::string last_text_;  // of the last event that had one
-  std::atomic<int> second_code_ = 0;
+  std::list<verify::Invocation> invocations_;
+  verify::Availability availability_;
+  WallTime last_fault_;                   // when any was last in effect
+  std::string last_text_;                 // of the last event that had one
+  verify::Invocation second_invocation_;  // belongs to the thread until that is joined
   std::jthread second_;
   FaultRunResult result_;
 };

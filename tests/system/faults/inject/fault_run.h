@@ -19,8 +19,8 @@ struct FaultRunResult {
 };
 
 // Upgrades the sandbox cluster with real natsctl processes while the faults are injected, and
-// verifies the invariants. If natsctl stops, the causes are repaired and the run is resumed, as an
-// operator would do it. Blocks. Fails if the run cannot be prepared, or if `stop` is requested.
+// verifies the invariants. If natsctl stops, the causes are repaired and the command that it
+// printed is executed, as an operator would do it. Blocks. Fails if the run cannot be prepared, or if `stop` is requested.
 base::Result<FaultRunResult> run_with_faults(Sandbox& sandbox,
                                              const std::vector<Fault>& faults,
                                              const std::stop_token& stop);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/faults/inject/natsctl_process.h"
 
+#include "base/shell.h"
 #include "tests/project_paths.h"
 
 #include <array>
@@ -14,21 +15,17 @@
 
 namespace faults {
 
-base::Result<NatsctlProcess> NatsctlProcess::start(const std::filesystem::path& natsctl,
-                                                   const std::vector<std::string>& words,
-                                                   const std::string& search_path,
+base::Result<NatsctlProcess> NatsctlProcess::start(const std::string& command,
+                                                   const std::filesystem::path& bin_directory,
                                                    const std::filesystem::path& log) {
   const base::Descriptor errors(
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  std::vector<std::string> argv = {natsctl.string()};
-  argv.insert(argv.end(), words.begin(), words.end());
-  std::vector<std::pair<std::string, std::string>> environment = {
-      {"LD_PRELOAD", support::in_build("tests/system/faults/announce_records.so")}};
-  if (!search_path.empty()) {
-    const char* inherited = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
-    environment.emplace_back("PATH", search_path + ":" + (inherited ? inherited : "/usr/bin:/bin"));
-  }
-  return NatsctlProcess(TRY(base::start_piped(argv, errors.get(), environment)));
+  // The shell itself must not load the library. Without $COLUMNS, natsctl wraps no line.
+  const auto script =
+      "unset COLUMNS; export PATH=" + base::shell_word(bin_directory) + ":\"$PATH\" LD_PRELOAD=" +
+      base::shell_word(support::in_build("tests/system/faults/announce_records.so")) + "; exec " +
+      command;
+  return NatsctlProcess(TRY(base::start_piped({"sh", "-c", script}, errors.get())));
 }
 
 NatsctlProcess::NatsctlProcess(NatsctlProcess&& other) noexcept

@@ -21,10 +21,10 @@ struct JournalRecord {
 // (preload/announce_records.cc). The destructor kills it.
 class NatsctlProcess {
  public:
-  // `words`: the command and its arguments. Its output is appended to `log`.
-  static base::Result<NatsctlProcess> start(const std::filesystem::path& natsctl,
-                                            const std::vector<std::string>& words,
-                                            const std::string& search_path,
+  // `command`: a shell command that starts with "natsctl", which `bin_directory` must contain. Its
+  // output is appended to `log`.
+  static base::Result<NatsctlProcess> start(const std::string& command,
+                                            const std::filesystem::path& bin_directory,
                                             const std::filesystem::path& log);
   NatsctlProcess(NatsctlProcess&& other) noexcept;
   NatsctlProcess& operator=(NatsctlProcess&&) = delete;
@@ -40,6 +40,8 @@ class NatsctlProcess {
   std::optional<int> exit_code();
 
   void kill();
+
+  int pid() const { return process_.pid; }
 
  private:
   explicit NatsctlProcess(base::PipedProcess process) : process_(std::move(process)) {}

@@ -23,13 +23,18 @@ struct ProcessRecord {
   std::string release;
 };
 
+struct Account {
+  plan::Auth auth = {};
+  std::vector<std::string> streams = {};
+};
+
 // The sandbox cluster of a run with faults. Its servers are plain processes on this host, started
 // by natsctl with the old release.
 struct Sandbox {
   plan::Plan plan;
-  fs::path directory;            // everything is below it
-  fs::path natsctl;              // binary
-  std::string search_path = {};  // of natsctl's commands, before $PATH; empty: none
+  fs::path directory;                            // everything is below it
+  fs::path natsctl;                              // binary
+  std::map<std::string, Account> accounts = {};  // those with streams, by name
   std::vector<verify::ReplicatedStream> streams = {};
   // By node: a stream or consumer that has its only replica in the memory of that node.
   std::map<std::string, std::string> only_in_memory = {};
@@ -42,6 +47,9 @@ struct Sandbox {
   // Requests of faults that concern natsctl itself.
   bool kill_natsctl = false;  // at the current event
   bool start_second = false;  // another natsctl upgrades the same cluster from now on
+
+  // Comes first in the $PATH of natsctl and of the commands that it prints.
+  fs::path bin_directory() const { return directory / "bin"; }
 
   fs::path state_directory() const { return directory / "natsctl"; }
 

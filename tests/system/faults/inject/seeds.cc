@@ -71,12 +71,12 @@ std::vector<rehearsal::Period> periods_of_unreliable_acks(
   constexpr auto kMargin = std::chrono::seconds(2);  // for replication, and for a stale leader
   using Effect = verify::Disturbance::Effect;
   std::vector<rehearsal::Period> periods;
-  for (const auto& [effect, node, from, until] : disturbances) {
+  for (const auto& [effect, node, from, until, peer] : disturbances) {
+    if (effect != Effect::server_down && effect != Effect::server_unresponsive &&
+        effect != Effect::server_impaired)
+      continue;
     const auto release = nats::Version::parse(sandbox.before.at(node).version);
-    const bool affects_server = effect == Effect::server_down ||
-                                effect == Effect::server_unresponsive ||
-                                effect == Effect::server_impaired;
-    if (affects_server && release && *release < nats::Version{2, 10, 16})
+    if (release && *release < nats::Version{2, 10, 16})
       periods.push_back({from - kMargin, until + kMargin});
   }
   return periods;
@@ -182,6 +182,11 @@ class SeedRun {
     Sandbox sandbox{.plan = adapted(running->sandbox.plan),
                     .directory = running->directory->path(),
                     .natsctl = options_.natsctl};
+    for (const auto& stream : original_.cluster.streams) {
+      auto& account = sandbox.accounts[stream.account];
+      account.auth = running->sandbox.credentials.at(stream.account);
+      account.streams.push_back(stream.name());
+    }
     inspect(sandbox);
     std::vector<Fault> chosen;
     for (std::size_t number = 1; number <= faults_.size(); ++number) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "probe/message_ledger.h"
 #include "run/exit_code.h"
+#include "tests/system/faults/verify/summary_checks.h"
 #include "tests/system/faults/verify/timeline.h"
 
 #include <algorithm>
@@ -642,8 +643,8 @@ findings::Findings crash_stops_the_run(const Timeline& timeline) {
   return result;
 }
 
-findings::Findings only_faulty_servers_are_reverted(const Timeline& timeline) {
-  findings::Findings result;
+findings::Findings only_faulty_servers_are_blamed(const Timeline& timeline) {
+  auto result = only_faulty_servers_are_marked(timeline);
   const auto is_requested = [](const auto& events) {
     return std::ranges::any_of(events, &run::Event::is<run::RequestReceived>);
   };
@@ -651,8 +652,9 @@ findings::Findings only_faulty_servers_are_reverted(const Timeline& timeline) {
   for (const auto& stop : stops_of_members(timeline)) {
     const auto& node = stop.process->node;
     const auto is_cause = [&](const Disturbance& one) {
-      // A defective release justifies a rollback of all servers.
-      return one.from < stop.time && (one.node == node || one.effect == Effect::start_fails);
+      // A defective release justifies a rollback of all servers, and a cut route that of neither end.
+      return one.from < stop.time &&
+             ((one.node == node && one.peer.empty()) || one.effect == Effect::start_fails);
     };
     if (stop.step != nullptr && stop.step->recovery && runs_new_release(timeline, *stop.process) &&
         std::ranges::none_of(timeline.evidence().disturbances, is_cause))
@@ -756,14 +758,23 @@ const std::vector<Invariant>& invariants() {
       {22,
        "a successful rehearsal ran the plan's releases",
        "not verified: decided by what a rehearsal starts, before any run"},
+      {25,
+       "a run that stops prints commands that work",
+       "the command to continue, which is executed after the repair; not the other commands",
+       printed_commands_work},
       {37,
        "a crash of the new release stops the run",
        "stops and the result after each kill of an upgraded server; not how exits are reported",
        crash_stops_the_run},
       {38,
-       "no server is reverted because of a peer's fault",
-       "each stop of the new release during a recovery, against the injected faults",
-       only_faulty_servers_are_reverted},
+       "no server is reverted or marked as failed because of a peer's fault",
+       "each mark, and each stop of the new release during a recovery, against the injected faults",
+       only_faulty_servers_are_blamed},
+      {40,
+       "what natsctl reports rests on an observation",
+       "offline streams and outages against the test's clients, and each logged response against "
+       "what followed",
+       reports_are_true},
   };
   return table;
 }
