@@ -12,6 +12,7 @@
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 #include <map>
@@ -71,7 +72,9 @@ const findings::Kind kMissingRoutes(
      .why = "Clients that move to another server would miss messages.",
      .explanation =
          "Messages travel at most one hop between servers, so each server needs a route to every "
-         "other server in its cluster. /healthz returns ok even on a server with no routes."});
+         "other server in its cluster. /healthz returns ok even on a server with no "
+         "routes.\n\n`natsctl reload` applies a change to the routes, their credentials or their "
+         "certificates even so, and then verifies the routes."});
 
 const findings::Kind kClientCapacity(
     {.id = "client-capacity",
@@ -114,6 +117,11 @@ findings::Finding report_diagnosis(const Input& input, const cluster::Diagnosis&
   return finding;
 }
 
+// Such a reload stops no server, and fails unless the mesh is complete afterwards (I39).
+bool may_restore_routes(const Input& input) {
+  return input.phase == CheckPhase::before_reload && playbook::reloads_together(input.steps);
+}
+
 // Other checks compare storage limits and certificates with the config that the server loads next.
 void check_outages(findings::Findings& found, const Input& input) {
   for (const auto& node : input.plan.nodes) {
@@ -122,7 +130,9 @@ void check_outages(findings::Findings& found, const Input& input) {
             ? cluster::inspect_process(node, input.now, *input.executors.at(node.name))
             : cluster::Inspection();
     const auto diagnosis = cluster::diagnose(input.now, node.name, inspection);
-    if (!diagnosis.is_unavailable()) continue;
+    if (!diagnosis.is_unavailable() ||
+        (diagnosis.health == cluster::Health::isolated && may_restore_routes(input)))
+      continue;
 
     const bool may_lack_tunnel = !varz_of(input.now, node.name) && inspection.is_running != false;
     const auto tunnel = may_lack_tunnel ? net::tunnel_status(std::vector{node}).failure : "";
@@ -195,15 +205,21 @@ const findings::Kind kClusterDegraded(
      .severity = findings::Severity::note,
      .why = "This affects applications, but does not endanger the run.",
      .explanation =
-         "A gateway is down, an account has reached its limit, or a consumer is ahead of its "
-         "stream. `natsctl status` shows the same diagnosis. If a Raft group needs the "
-         "gateway for its quorum, other findings stop the run."});
+         "A gateway is down, an account has reached its limit, or a consumer has no leader or is "
+         "ahead of its stream. `natsctl status` shows the same diagnosis. If a Raft group needs "
+         "the gateway for its quorum, other findings stop the run."});
 
-// Missing routes and the meta group have findings of their own.
-void note_degradation(findings::Findings& found, const Input& input) {
-  for (const auto& problem : cluster::diagnose_cluster(input.plan, input.now)) {
-    if (problem.health == cluster::Health::no_gateway || !problem.is_about_links())
+// Reports the problems that no other check covers. The meta group has a check of its own.
+void report_problems(findings::Findings& found, const Input& input) {
+  using cluster::Health;
+  for (const auto& problem : cluster::find_problems(input.plan, input.now)) {
+    if (problem.health == Health::no_route) {
+      if (!may_restore_routes(input))
+        found.push_back(kMissingRoutes.at(problem.node, problem.cause + ".", problem.remedy));
+    } else if (problem.health == Health::no_gateway ||
+               (!problem.is_about_server() && !problem.is_about_links())) {
       found.push_back(kClusterDegraded.at(problem.node, problem.cause + ".", problem.remedy));
+    }
   }
 }
 
@@ -350,9 +366,10 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
 }  // namespace
 
 bool has_outage(const Input& input) {
-  return std::ranges::any_of(input.plan.nodes, [&](const plan::Node& node) {
-    return cluster::diagnose(input.now, node.name).is_unavailable();
-  });
+  return std::ranges::any_of(
+      cluster::find_problems(input.plan, input.now), [](const auto& problem) {
+        return problem.is_unavailable() || problem.health == cluster::Health::no_route;
+      });
 }
 
 findings::Findings check_executors(const Input& input) {
@@ -373,7 +390,7 @@ findings::Findings check_cluster(const Input& input) {
   check_identity(found, input);
   check_duplicates(found, input);
   if (!has_outage(input)) check_mesh(found, input);
-  note_degradation(found, input);
+  report_problems(found, input);
   if (input.phase == CheckPhase::before_reload) return found;  // no server stops
   check_client_capacity(found, input);
   check_cluster_name(found, input);

@@ -312,7 +312,7 @@ class ReplacementCheck {
       if (const auto damage = damages.find(stream->key()); damage != damages.end() && !is_moving)
         refuse(stream->path(),
                damage->second.describe() + " A new replica could inherit the damage.",
-               "Run natsctl repair first.");
+               "Repair the stream first.");
       found_.push_back(kStreamCopied.at(
           stream->path(),
           "The stream holds " + base::format_bytes(stream->replicas.front().stream->state.bytes) +

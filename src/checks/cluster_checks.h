@@ -40,8 +40,8 @@ findings::Findings check_clients(const Input& input);
 // server.
 findings::Findings check_auth_callouts(const Input& input);
 
-// Returns whether a member is silent, starting or out of service. check_cluster() reports that as an
-// error, so the checks that would only find its symptoms are skipped.
+// Returns whether a member is silent, starting or out of service, or lacks a route. check_cluster()
+// reports that as an error, so the checks that would only find its symptoms are skipped.
 bool has_outage(const Input& input);
 
 // Reports what is interrupted or lost when a faulty server restarts, and checks the version that it

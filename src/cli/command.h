@@ -86,6 +86,10 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
 // Adds the Kubernetes options --namespace, --kube-context and --kubeconfig to a command.
 void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group);
 
+// The help groups whose options, together with CLUSTER, name a cluster and its credentials.
+inline constexpr const char* kDiscoveryGroup = "Cluster discovery (instead of a plan file)";
+inline constexpr const char* kAuthenticationGroup = "Authentication";
+
 // Adds the arguments that select a cluster.
 void add_cluster_options(CLI::App& app, commands::PlanSource& source);
 

@@ -84,7 +84,7 @@ void add_globals(CLI::App& app, Globals& globals) {
 // Adds the authentication options, plus variants prefixed with "system-" for the system account.
 // Names match the nats CLI. No option takes a secret as its value.
 void add_auth_options(CLI::App& app, Globals& globals) {
-  const std::string group = "Authentication";
+  const std::string group = kAuthenticationGroup;
   const auto add = [&](const std::string& name,
                        auto& target,
                        const std::string& description,
@@ -223,6 +223,31 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
   return arguments;
 }
 
+// Selects the arguments that name the cluster and its credentials from the repeatable `arguments`.
+std::vector<std::string> cluster_arguments(const CLI::App& command,
+                                           const std::vector<std::string>& arguments) {
+  const auto* cluster = command.get_option_no_throw("CLUSTER");
+  if (cluster == nullptr) return {};
+  std::vector<std::string> selected;
+  for (const auto& location : cluster->results())
+    selected.push_back(make_absolute_if_path(command, nullptr, location));
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    // A short option may be followed directly by its value, as in -nshop.
+    const auto& word = arguments[i];
+    const auto name = word.substr(0, word.starts_with("--") ? word.find('=') : 2);
+    const auto* option = find_option(command, name);
+    if (option == nullptr) continue;
+    const bool has_value =
+        name == word && option->get_items_expected_min() > 0 && i + 1 < arguments.size();
+    if (option->get_group() == kDiscoveryGroup || option->get_group() == kAuthenticationGroup) {
+      selected.push_back(word);
+      if (has_value) selected.push_back(arguments[i + 1]);
+    }
+    if (has_value) ++i;
+  }
+  return selected;
+}
+
 // The address after --web is optional, but CLI11 would consume the next word even if it is a plan.
 void add_default_web_address(std::vector<const char*>& words) {
   for (std::size_t at = 0; at < words.size() && std::string_view(words[at]) != "--"; ++at) {
@@ -345,7 +370,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
          sudo_password_file,
          "Read the sudo password from the first line of this file; default: prompt if needed")
       ->type_name("FILE")
-      ->group("Authentication");
+      ->group(kAuthenticationGroup);
 
   std::map<const CLI::App*, std::pair<const Command*, Run>> handlers;
   std::vector<std::string> accept_lists;
@@ -386,6 +411,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   globals.command = command->get_name();
   globals.arguments = repeatable_arguments(*command, words);
   if (is_cluster_missing(*command, globals)) choose_default_cluster(*definition, globals);
+  globals.cluster_arguments = cluster_arguments(*command, globals.arguments);
   use_token_variable(globals.auth);
 
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||

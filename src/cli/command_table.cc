@@ -99,7 +99,7 @@ void add_cluster_options(CLI::App& app, commands::PlanSource& source) {
   app.add_option(
          "CLUSTER", source.locations, "Plan file, or URL: http://HOST:8222 or nats://HOST:4222")
       ->type_name("");
-  const char* group = "Cluster discovery (instead of a plan file)";
+  const char* group = kDiscoveryGroup;
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
     return app.add_option(name, value, description)->type_name(type)->group(group);
   };

@@ -23,8 +23,7 @@ const findings::Kind kConsumerAhead(
          "The stream has lost its last messages, usually in a power failure, but the consumer "
          "remembers having delivered them. It therefore ignores new messages that reuse those "
          "sequences. From 2.14 on, a server that starts moves such an R1 consumer to the end of "
-         "the "
-         "stream.\n\nDelete the consumer and create it again, so that it delivers the waiting "
+         "the stream.\n\nDelete the consumer and create it again, so that it delivers the waiting "
          "messages. An interest stream drops messages without a consumer, so create the new one "
          "first.",
      .source = "nats-server issue 5412, PR 7692"});
@@ -80,7 +79,8 @@ void diagnose_routes(Diagnoses& all, const Servers& cluster) {
          Health::no_route,
          fmt::format("{} has no route to {}", node, base::first_few(missing, kMaxListedServers)),
          "Their clients do not receive each other's messages. Check the network between them, "
-         "and the routes, route credentials and certificates in their configs."},
+         "and the routes, route credentials and certificates in their configs.",
+         reload_command()},
         may_be_connecting);
   }
 }
@@ -175,6 +175,25 @@ void diagnose_accounts(Diagnoses& all, const Servers& servers) {
   }
 }
 
+// A consumer runs on its leader. After a peer removal, its replicas may never elect one, although
+// /healthz passes. Source: /jsz of 2.10.27, 2.12.15 and 2.14.5, with R1 consumers of an R3 stream.
+void diagnose_leaderless_consumers(Diagnoses& all, const Snapshot& now) {
+  const auto groups = shared_raft_groups(now);
+  const auto previous = shared_raft_groups(now, SampleSelection::previous);
+  for (const auto& [key, consumer] : *groups) {
+    if (consumer.consumer.empty() || !is_leaderless(consumer) || consumer.is_forming() ||
+        is_leaderless(groups->at(consumer.stream_key())))
+      continue;
+    const auto earlier = previous->find(key);
+    if (earlier == previous->end() || !is_leaderless(earlier->second)) continue;
+    all.push_back(
+        {consumer.path(),
+         Health::consumer_offline,
+         "Consumer " + consumer.path() + " has no leader, so no server delivers its messages",
+         "If this persists, create the consumer again."});
+  }
+}
+
 }  // namespace
 
 std::vector<ConsumerAhead> find_consumers_ahead(const Snapshot& now) {
@@ -205,11 +224,15 @@ std::vector<ConsumerAhead> find_consumers_ahead(const Snapshot& now) {
 
 std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& now) {
   Servers available;
+  bool has_unavailable = false;
   std::map<std::string, Servers> by_cluster;
   for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
     for (const auto& node : *nodes) {
       auto& cluster = by_cluster[plan.cluster_of(node)];
-      if (diagnose(now, node.name).is_unavailable()) continue;
+      if (diagnose(now, node.name).is_unavailable()) {
+        has_unavailable = true;
+        continue;
+      }
       available.push_back(now.find(node.name));
       cluster.push_back(available.back());
     }
@@ -225,6 +248,7 @@ std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& 
     diagnose_gateways(all, cluster, down);
   }
   diagnose_meta_groups(all, available);
+  if (!has_unavailable && all.empty()) diagnose_leaderless_consumers(all, now);
   diagnose_accounts(all, available);
   for (const auto& [consumer, position, last_seq] : find_consumers_ahead(now)) {
     all.push_back({consumer.path(),
@@ -236,6 +260,38 @@ std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& 
                    "It ignores new messages up to that sequence. Create the consumer again."});
   }
   return all;
+}
+
+std::vector<Diagnosis> find_problems(const plan::Plan& plan,
+                                     const Snapshot& now,
+                                     const std::vector<std::string>& servers,
+                                     const Inspections& inspections) {
+  Diagnoses all;
+  for (const auto& server : servers) {
+    if (auto diagnosis = diagnose(now, server, inspections); !diagnosis.is_healthy())
+      all.push_back(std::move(diagnosis));
+  }
+  std::ranges::move(diagnose_cluster(plan, now), std::back_inserter(all));
+
+  if (std::ranges::any_of(all, &Diagnosis::is_unavailable) ||
+      std::ranges::any_of(all, &Diagnosis::is_about_links))
+    std::erase_if(all, [](const Diagnosis& one) {
+      return one.health == Health::catching_up || one.health == Health::unhealthy;
+    });
+  return all;
+}
+
+std::vector<Diagnosis> find_problems(const plan::Plan& plan, const Snapshot& now) {
+  std::vector<std::string> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(node.name);
+  return find_problems(plan, now, members);
+}
+
+bool has_missing_route(const plan::Plan& plan, const Snapshot& now) {
+  return std::ranges::any_of(find_problems(plan, now), [](const Diagnosis& problem) {
+    return problem.health == Health::no_route || problem.health == Health::isolated;
+  });
 }
 
 }  // namespace cluster

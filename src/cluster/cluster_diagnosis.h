@@ -9,8 +9,8 @@
 #include <vector>
 
 // Determines what is wrong with a cluster apart from its individual servers (diagnosis.h): routes,
-// gateways, the meta group, accounts and consumers. /healthz covers none of these reliably. A cluster
-// is healthy if neither module has a diagnosis. No I/O.
+// gateways, the meta group, accounts and consumers. /healthz covers none of these reliably.
+// find_problems() combines both modules, and defines a healthy cluster (invariant I40). No I/O.
 //
 // Each diagnosis rests on what responding servers report. A route to an unavailable server is only a
 // symptom, and gets no diagnosis.
@@ -20,6 +20,20 @@ extern const findings::Kind kConsumerAhead;  // subject: the consumer
 
 // Takes time linear in the number of routes, streams and consumers.
 std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& now);
+
+// Returns what is wrong with `servers`, followed by what is wrong with the cluster. The cluster is
+// healthy if and only if the list is empty. Omits a server whose /healthz failure may only be a symptom
+// of another entry, so that no entry advises waiting for something that another one prevents.
+std::vector<Diagnosis> find_problems(const plan::Plan& plan,
+                                     const Snapshot& now,
+                                     const std::vector<std::string>& servers,
+                                     const Inspections& inspections = {});
+
+// The same for the members of the plan.
+std::vector<Diagnosis> find_problems(const plan::Plan& plan, const Snapshot& now);
+
+// Returns whether two running members lack a route to each other, and waiting will not help.
+bool has_missing_route(const plan::Plan& plan, const Snapshot& now);
 
 // A consumer whose position is beyond the last sequence of its stream. This happens if a server loses
 // unsynced messages in a power failure, but keeps the consumer's state. The consumer then ignores new

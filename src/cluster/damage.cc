@@ -58,7 +58,7 @@ std::string likely_good(const RaftGroupView& stream, const Damage& damage) {
 findings::Findings to_findings(const Comparison& comparison) {
   findings::Findings found;
   for (const auto& [key, damage] : comparison.damages)
-    found.push_back(kStreamDamaged.at(path_of(key), damage.describe(), "Run natsctl repair."));
+    found.push_back(kStreamDamaged.at(path_of(key), damage.describe(), "Repair the stream."));
   for (const auto& [key, compared] : comparison.unknown)
     found.push_back(
         kStreamNotCompared.at(path_of(key), "The stream's replicas could not be compared."));

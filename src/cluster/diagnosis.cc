@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/diagnosis.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
@@ -39,13 +40,16 @@ Diagnosis diagnose_silence(const std::string& node,
   const auto& exit = inspection.last_exit;
   auto remedy =
       "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.");
+  if (inspection.is_pod)
+    remedy = "Kubernetes keeps trying to start it. Look for the cause in its log and its Events.";
   std::vector<std::string> peers;
   for (const auto& [name, other] : now.nodes)
     peers.push_back(name);
   if (is_missing_from_meta_group(now, node, peers))
     remedy =
         "It is not in the JetStream meta group. If it was removed or replaced, remove it from "
-        "the plan. Otherwise, start it.";
+        "the plan. Otherwise, " +
+        std::string(inspection.is_pod ? "check its log." : "start it.");
   return {
       node, Health::down, node + " is down" + (exit ? ": it " + describe(*exit) : error), remedy};
 }
@@ -68,7 +72,7 @@ bool do_peers_reach_each_other(const Sample& sample, const Snapshot& now) {
 bool is_isolated(const Sample& sample, const Snapshot& now) {
   if (!is_clustered(sample) || !sample.routez) return false;
   if (sample.routez->peers.empty()) return do_peers_reach_each_other(sample, now);
-  if (!reports(sample, "contact with a meta leader")) return false;
+  if (cause_of(*sample.healthz) != HealthzCause::no_meta_leader) return false;
   const auto follower = find_follower(now, sample.varz->server_name);
   return follower && follower->peer.active >= std::chrono::seconds(10) &&
          sample.varz->now - sample.varz->start > follower->peer.active;
@@ -91,9 +95,35 @@ std::optional<Diagnosis> diagnose_storage(const Sample& sample) {
                   sample.node,
                   is_file ? "storage" : "memory",
                   base::format_bytes(is_file ? jsz.config.max_storage : jsz.config.max_memory)),
-      fmt::format(
-          "Raise {} in its config and run `natsctl reload`, or lower the limits of its streams.",
-          is_file ? "max_file_store" : "max_memory_store")};
+      fmt::format("Raise {} in its config and reload it, or lower the limits of its streams.",
+                  is_file ? "max_file_store" : "max_memory_store"),
+      reload_command()};
+}
+
+// The meta leader ignores a removed server for five minutes.
+// Source: nats-server server/raft.go, peerRemoveTimeout.
+Diagnosis diagnose_removal(const std::string& node) {
+  return {node,
+          Health::removed,
+          node + " was removed from the JetStream meta group",
+          "Shut it down if that was intended. Otherwise, restart it five minutes or more after the "
+          "removal, so that it joins again."};
+}
+
+// A server that was down when it was removed starts with JetStream, and passes /healthz. Only the
+// leader that it follows shows that it is no peer. Source: /jsz of 2.15.1.
+bool is_outside_meta_group(const Sample& sample, const Snapshot& now) {
+  constexpr auto kTimeToJoin = std::chrono::seconds(10);
+  if (!sample.jetstream || !sample.jetstream->jsz.meta_cluster || led_meta_group(sample) != nullptr)
+    return false;
+  const auto* leader = now.find(sample.jetstream->jsz.meta_cluster->leader);
+  const auto* meta = leader != nullptr ? led_meta_group(*leader) : nullptr;
+  if (meta == nullptr) return false;
+  const auto started = sample.taken - (sample.varz->now - sample.varz->start);
+  return leader->jetstream->requested - started >= kTimeToJoin &&
+         std::ranges::none_of(meta->replicas, [&](const auto& peer) {
+           return is_peer(peer, sample.varz->server_name);
+         });
 }
 
 // A server shuts down JetStream after a write error, and when it is removed from the meta group.
@@ -103,14 +133,12 @@ Diagnosis diagnose_disabled_jetstream(const Sample& sample, const Snapshot& now)
   const auto& node = sample.node;
   if (is_clustered(sample) && has_meta_leader(now, domain_of(sample)) &&
       !find_follower(now, sample.varz->server_name))
-    return {node,
-            Health::unhealthy,
-            node + " was removed from the JetStream meta group",
-            "Shut it down if that was intended. Otherwise, restart it so that it joins again."};
+    return diagnose_removal(node);
   return {node,
           Health::jetstream_disabled,
           node + " has disabled JetStream, usually because its disk was full",
-          "Check its log, free up disk space, and run `natsctl restart --only " + node + "`."};
+          "Check its log, free up disk space, and restart it.",
+          RemedyCommand{"To restart " + node + " once fixed", {"restart", "--only", node}}};
 }
 
 // A reload that disables JetStream for an account stops its streams. Enabling it again restores them
@@ -129,11 +157,13 @@ Diagnosis diagnose_responding(const Sample& sample,
             Health::recovering,
             describe_store_recovery(sample, now),
             "Wait for it. A restart would begin the recovery again."};
+  const auto& health = *sample.healthz;
   const bool is_cut_off = is_isolated(sample, now);
-  if (reports(sample, "ready for connections") ||
+  if (cause_of(health) == HealthzCause::not_ready ||
       (is_cut_off && sample.varz->now - sample.varz->start < kTimeToConnect))
     return {node, Health::not_ready, node + " is starting, or in lame duck mode", "Wait for it."};
-  if (reports(sample, "JetStream not enabled")) return diagnose_disabled_jetstream(sample, now);
+  if (cause_of(health) == HealthzCause::jetstream_disabled)
+    return diagnose_disabled_jetstream(sample, now);
   if (is_cut_off)
     return {node,
             Health::isolated,
@@ -145,19 +175,23 @@ Diagnosis diagnose_responding(const Sample& sample,
             Health::certificate_expired,
             fmt::format(
                 "{} serves a certificate that is not valid now (valid until {})", node, *expiry),
-            "Renew the certificate, and run `natsctl reload`."};
+            "Renew the certificate, and reload the server.",
+            reload_command()};
 
-  const auto& health = *sample.healthz;
+  if (is_outside_meta_group(sample, now)) return diagnose_removal(node);
   if (health.ok()) return {node};
   if (has_reload_stopped_streams(sample))
-    return {
-        node,
-        Health::unhealthy,
-        node + " is not running one of its streams: " + health.error,
-        "If this persists, make sure that the config enables JetStream for the account, and run "
-        "`natsctl restart`."};
+    return {node,
+            Health::unhealthy,
+            node + " is not running one of its streams: " + health.error,
+            "If this persists, make sure that the config enables JetStream for the account, and "
+            "restart the servers.",
+            RemedyCommand{"To restart the servers once fixed", {"restart"}}};
   if (is_catching_up(health))
-    return {node, Health::catching_up, node + " is catching up: " + health.error, "Wait for it."};
+    return {node,
+            Health::catching_up,
+            node + " is catching up: " + health.error,
+            "Wait for it. If this persists, check its log."};
   return {node, Health::unhealthy, node + " fails /healthz: " + health.error, "Check its log."};
 }
 
@@ -185,6 +219,8 @@ std::string name_of(Health health) {
       return "catching up";
     case Health::unhealthy:
       return "unhealthy";
+    case Health::removed:
+      return "removed";
     case Health::connecting:
       return "connecting";
     case Health::no_route:
@@ -199,6 +235,8 @@ std::string name_of(Health health) {
       return "account full";
     case Health::consumer_ahead:
       return "consumer ahead";
+    case Health::consumer_offline:
+      return "consumer offline";
     case Health::healthy:
       return "healthy";
   }
@@ -259,6 +297,19 @@ std::vector<Diagnosis> find_faults(const Snapshot& now,
   return faults;
 }
 
+std::vector<RemedyCommand> commands_of(const std::vector<Diagnosis>& diagnoses) {
+  std::vector<RemedyCommand> commands;
+  for (const auto& diagnosis : diagnoses) {
+    if (diagnosis.command && !base::contains(commands, *diagnosis.command))
+      commands.push_back(*diagnosis.command);
+  }
+  return commands;
+}
+
+RemedyCommand reload_command() {
+  return {"To reload once fixed", {"reload"}};
+}
+
 bool is_leaderless(const RaftGroupView& group) {
   return std::ranges::all_of(group.replicas,
                              [](const auto& replica) { return replica.reported_leader().empty(); });
@@ -310,10 +361,21 @@ std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>&
   return text;
 }
 
+HealthzCause cause_of(const nats::Healthz& health) {
+  const auto says = [&](std::string_view text) {
+    return health.error.find(text) != std::string::npos;
+  };
+  if (says("ready for connections")) return HealthzCause::not_ready;
+  if (says("JetStream not enabled")) return HealthzCause::jetstream_disabled;
+  if (says("is not current")) return HealthzCause::not_current;
+  if (says("is still recovering")) return HealthzCause::still_recovering;
+  if (says("meta leader")) return HealthzCause::no_meta_leader;
+  return health.ok() ? HealthzCause::none : HealthzCause::other;
+}
+
 bool is_catching_up(const nats::Healthz& health) {
-  return health.error.starts_with("JetStream") &&
-         (health.error.find("is not current") != std::string::npos ||
-          health.error.find("is still recovering") != std::string::npos);
+  const auto cause = cause_of(health);
+  return cause == HealthzCause::not_current || cause == HealthzCause::still_recovering;
 }
 
 }  // namespace cluster

@@ -32,6 +32,7 @@ enum class Health {
   certificate_expired,  // clients reject the certificate that it serves
   catching_up,          // its replicas are not current yet
   unhealthy,            // /healthz fails for another reason, which may lie with a peer
+  removed,              // it runs, but is no longer in the JetStream meta group
 
   // These are not about one server; see cluster_diagnosis.h.
   connecting,  // a server has just started, and lacks a route or a gateway connection
@@ -41,6 +42,7 @@ enum class Health {
   no_meta_quorum,
   account_full,
   consumer_ahead,
+  consumer_offline,
 
   healthy,
 };
@@ -53,19 +55,31 @@ std::optional<Health> parse_health(const std::string& name);
 struct Inspection {
   std::optional<bool> is_running = {};  // according to its platform
   std::optional<platform::ServerExit> last_exit = {};
+  bool is_pod = false;  // Kubernetes starts the server, and an operator cannot
   // The end of the validity period of the certificate that it serves, if that is not valid now.
   std::optional<std::string> invalid_certificate = {};
 };
 
 using Inspections = std::map<std::string, Inspection>;  // by node
 
+// A natsctl command that cures a problem.
+struct RemedyCommand {
+  std::string purpose = {};                 // "To restart n2 once fixed"
+  std::vector<std::string> arguments = {};  // without those that name the cluster
+
+  bool operator==(const RemedyCommand&) const = default;
+};
+
 struct Diagnosis {
   std::string node;  // or the cluster, domain, account or consumer that it is about
   Health health = Health::healthy;
   std::string cause = {};   // a sentence: "n3 has disabled JetStream"; empty if healthy
-  std::string remedy = {};  // complete sentences; never a command that deletes data
+  std::string remedy = {};  // complete sentences, which name no natsctl command
+  std::optional<RemedyCommand> command = {};  // never one that deletes data
 
   bool is_healthy() const { return health == Health::healthy; }
+
+  bool is_about_server() const { return health < Health::connecting; }
 
   // Returns whether the problem lies with this server. It then explains symptoms on other servers.
   bool is_at_fault() const;
@@ -84,7 +98,7 @@ struct Diagnosis {
   bool is_transient() const;
 };
 
-// Takes constant time for a healthy server. A node without a sample is not responding.
+// Takes time linear in the number of servers. A node without a sample is not responding.
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection = {});
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspections& inspections);
 
@@ -92,6 +106,11 @@ Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspectio
 std::vector<Diagnosis> find_faults(const Snapshot& now,
                                    const std::vector<std::string>& nodes,
                                    const Inspections& inspections = {});
+
+// Returns the distinct commands of these diagnoses.
+std::vector<RemedyCommand> commands_of(const std::vector<Diagnosis>& diagnoses);
+
+RemedyCommand reload_command();
 
 // Returns whether no responding replica knows a leader. A group whose leader does not respond to
 // natsctl is not leaderless.
@@ -107,9 +126,21 @@ std::vector<std::string> find_symptoms(const Snapshot& now,
 // Formats the cause, the remedy, and below them the symptoms, each on an indented line.
 std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>& symptoms = {});
 
-// Returns whether /healthz fails because JetStream is loading its store or replicas are catching
-// up. Source: /healthz of 2.9.10, 2.10.27 and 2.15.1 after a stream had grown while one of its
-// servers was down.
+// Why /healthz fails. If several apply, the first one is the cause.
+enum class HealthzCause {
+  none,
+  not_ready,
+  jetstream_disabled,
+  not_current,  // the meta group, a stream or a consumer lags, or has no leader
+  still_recovering,
+  no_meta_leader,
+  other,
+};
+
+// Source: /healthz of 2.9.10, 2.10.27 and 2.15.1.
+HealthzCause cause_of(const nats::Healthz& health);
+
+// Returns whether /healthz fails because JetStream is loading its store or replicas are catching up.
 bool is_catching_up(const nats::Healthz& health);
 
 }  // namespace cluster

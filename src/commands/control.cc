@@ -146,9 +146,11 @@ int undo_by_new_run(const Settings& settings,
            findings::id_of(entry) == checks::kPermissionRevoked.id;
   });
   if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
-  if (options.dry_run) return check_plan(settings, *source);
+  auto of_undo = settings;
+  of_undo.cluster_arguments = state.cluster_arguments;
+  if (options.dry_run) return check_plan(of_undo, *source);
   return upgrade_cluster(
-             settings, {.source = *source, .yes = options.yes, .run_options = options.run_options})
+             of_undo, {.source = *source, .yes = options.yes, .run_options = options.run_options})
       .exit_code;
 }
 

@@ -40,15 +40,12 @@ const findings::Kind kServerMissing(
      .severity = findings::Severity::risk,
      .why = "The run would leave this server as it is, and the cluster has one server less to take "
             "clients.",
-     .explanation = "You named this server with a URL or a host, or the servers have it in "
-                    "`cluster.routes`, but it is not "
-                    "among the running members. If you accept the risk, the run excludes the "
-                    "server, and its summary says "
-                    "so. Once the server is back, run the command again.\n\nIf the server is gone "
-                    "permanently, remove it "
-                    "from your command, plan or nats CLI context, and from the routes. A JetStream "
-                    "peer cannot be excluded; "
-                    "see `member-down`."});
+     .explanation =
+         "You named this server with a URL or a host, or the servers have it in `cluster.routes`, "
+         "but it is not among the running members. If you accept the risk, the run excludes the "
+         "server, and its summary says so. Once the server is back, run the command again.\n\nIf "
+         "the server is gone permanently, remove it from your command, plan or nats CLI context, "
+         "and from the routes. A JetStream peer cannot be excluded; see `member-down`."});
 
 namespace {
 
@@ -69,10 +66,9 @@ const findings::Kind kMemberDown(
      .severity = findings::Severity::error,
      .why = "natsctl must account for every server before it changes the cluster.",
      .explanation = "The other servers list this server as a JetStream peer. It is not running, "
-                    "and natsctl found no "
-                    "systemd unit, container or Pod for it.\n\nIf the server has left the cluster "
-                    "permanently, omit its host, and remove it from "
-                    "JetStream with `natsctl repair --remove-peer NAME`."});
+                    "and natsctl found no systemd unit, container or Pod for it.\n\nIf the server "
+                    "has left the cluster permanently, omit its host, and remove it from JetStream "
+                    "with `natsctl repair --remove-peer NAME`."});
 
 std::string with_final_period(std::string text) {
   return text.ends_with('.') ? text : text += '.';

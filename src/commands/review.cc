@@ -9,6 +9,7 @@
 #include "checks/gate_preview.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_facts.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
@@ -23,6 +24,7 @@
 #include "gates/unhealthy_assets.h"
 #include "output/findings_text.h"
 #include "output/overview.h"
+#include "output/run_summary.h"
 #include "plan/temp_node.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
@@ -85,16 +87,28 @@ std::string value_that_accepts(const findings::Findings& risks,
   return findings::value_that_accepts(entries, kMaxNamedSubjects);
 }
 
+// Returns the commands that cure the problems for which the run is refused.
+std::vector<cluster::RemedyCommand> commands_for(const findings::Findings& blocking,
+                                                 std::vector<cluster::Diagnosis> problems) {
+  std::erase_if(problems, [&](const cluster::Diagnosis& problem) {
+    return std::ranges::count(blocking, problem.node, &findings::Finding::subject) == 0;
+  });
+  auto commands = cluster::commands_of(problems);
+  if (!findings::with_id(blocking, cluster::kStreamDamaged.id).empty())
+    commands.push_back(run::repair_command());
+  return commands;
+}
+
 // Formats the findings, with a footer on hidden notes and how to get details. The footer also
-// explains the terms in `overview`, which has been printed above the findings.
+// explains the terms in the overview, which has been printed above the findings.
 std::string findings_section(const Settings& settings,
-                             const std::string& overview,
+                             const VerdictContext& context,
                              const findings::Findings& found,
                              const findings::Acceptances& accepted) {
   const auto terminal = settings.terminal();
   auto text = output::findings_text(found, accepted, terminal);
-  if (!findings::with_id(findings::blocking(found, accepted), cluster::kStreamDamaged.id).empty())
-    text += repair_hint(settings);
+  const auto commands = commands_for(findings::blocking(found, accepted), context.problems);
+  if (const auto lines = remedies_text(settings, commands); !lines.empty()) text += "\n" + lines;
   if (!text.empty()) text += "\n";
 
   std::vector<std::string> sentences;
@@ -103,7 +117,7 @@ std::string findings_section(const Settings& settings,
     sentences.push_back(fmt::format(
         "{} (-v shows {}).", base::count_of(notes, "note"), notes == 1 ? "it" : "them"));
   }
-  if (auto legend = output::explain_accounts(overview + text); !legend.empty())
+  if (auto legend = output::explain_accounts(context.overview + text); !legend.empty())
     sentences.push_back(std::move(legend));
   if (!text.empty()) sentences.emplace_back("Details: natsctl explain ID");
   if (sentences.empty()) return text;
@@ -275,6 +289,15 @@ plan::ShortOutages find_short_outages(const Review& review,
   return outages;
 }
 
+// If a reload fails to restore the missing routes, reverting it cannot bring back a healthy cluster.
+void relax_recovery_gates(playbook::Steps& steps) {
+  for (auto& [node, recovery] : steps.recovery) {
+    for (auto& step : recovery) {
+      if (step.gate) step.gate->conditions = {"identity-matches-plan"};
+    }
+  }
+}
+
 // Selects the streams to scale, compiles the steps, gets the releases that they need, and checks all
 // of that.
 void check_steps(Review& review,
@@ -291,6 +314,8 @@ void check_steps(Review& review,
   cluster::allow_short_outages(view, std::move(outages), review.plan, review.now);
 
   review.preview = playbook::make_preview(review.plan, playbook, view);
+  if (view.reloads_together && cluster::has_missing_route(review.plan, review.now))
+    relax_recovery_gates(review.preview.steps);
   const auto& steps = review.preview.steps;
   const auto who =
       playbook::operation_of(steps).is_rolling ? ReleaseFor::all : ReleaseFor::temp_node;
@@ -409,10 +434,11 @@ void announce_review(const Settings& settings) {
     output::print_error("checking the cluster (read-only)");
 }
 
-std::string repair_hint(const Settings& settings) {
-  const auto arguments = run::arguments_of_repair(settings.arguments);
-  if (arguments.empty()) return {};
-  return "\nTo repair:\n  " + run::command_line(settings.state_dir_option(), arguments) + "\n";
+std::string remedies_text(const Settings& settings,
+                          const std::vector<cluster::RemedyCommand>& commands) {
+  return output::commands_text(
+      run::remedy_options(commands, settings.cluster_arguments, settings.state_dir_option()),
+      settings.terminal());
 }
 
 std::vector<std::string> Review::subjects_of(const findings::Kind& kind) const {
@@ -502,12 +528,12 @@ int verify_names(const Session& session, const Review& review) {
 int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted,
-                  const std::optional<rules::Advice>& advice,
-                  const std::string& overview) {
+                  const VerdictContext& context) {
+  const auto& advice = context.advice;
   const auto blocking = findings::blocking(found, accepted);
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
   if (settings.output == output::Output::text) {
-    output::print(findings_section(settings, overview, found, accepted) +
+    output::print(findings_section(settings, context, found, accepted) +
                   format_verdict(found, blocking, settings) +
                   (advice ? "\n" + advice_text(*advice, settings) : ""));
   } else {
@@ -531,8 +557,14 @@ int confirm(Session& session, const Confirmation& confirmation) {
   // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
   const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
-    return print_verdict(settings, found, accepted, {}, confirmation.overview);
-  if (is_text) output::print(findings_section(settings, confirmation.overview, found, accepted));
+    return print_verdict(
+        settings,
+        found,
+        accepted,
+        {.overview = confirmation.overview,
+         .problems = cluster::find_problems(session.plan, session.poller->cached())});
+  if (is_text)
+    output::print(findings_section(settings, {.overview = confirmation.overview}, found, accepted));
 
   // Skip the rehearsal if the confirmation prompt would then fail for lack of a terminal.
   if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
@@ -553,24 +585,25 @@ int confirm(Session& session, const Confirmation& confirmation) {
 }
 
 int check_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings,
-                     source,
-                     run::Approve::never,
-                     [&](const Review& review, const std::string& overview) {
-                       const auto& plan = review.plan;
-                       const bool has_target =
-                           source.names_release() || !source.playbook.empty() ||
-                           !source.maintenance.empty() ||
-                           (source.is_file() && !output::other_releases(plan, review.now).empty());
-                       return print_verdict(
-                           settings,
-                           review.findings,
-                           plan.policy.accept,
-                           has_target ? std::nullopt
-                                      : rules::advise(rules::built_in_rules(),
-                                                      checks::version_facts(plan, review.now, {})),
-                           overview);
-                     });
+  return with_review(
+      settings,
+      source,
+      run::Approve::never,
+      [&](const Review& review, const std::string& overview) {
+        const auto& plan = review.plan;
+        const bool has_target =
+            source.names_release() || !source.playbook.empty() || !source.maintenance.empty() ||
+            (source.is_file() && !output::other_releases(plan, review.now).empty());
+        return print_verdict(
+            settings,
+            review.findings,
+            plan.policy.accept,
+            {.advice = has_target ? std::nullopt
+                                  : rules::advise(rules::built_in_rules(),
+                                                  checks::version_facts(plan, review.now, {})),
+             .overview = overview,
+             .problems = cluster::find_problems(plan, review.now)});
+      });
 }
 
 int show_plan(const Settings& settings, const PlanSource& source, run::Approve approve) {
@@ -582,7 +615,11 @@ int show_plan(const Settings& settings, const PlanSource& source, run::Approve a
             output::print_line(fmt::format(
                 "{} (-v shows them)", base::count_of(review.preview.steps.list.size(), "step")));
           }
-          print_verdict(settings, review.findings, plan.policy.accept, {}, overview);
+          print_verdict(
+              settings,
+              review.findings,
+              plan.policy.accept,
+              {.overview = overview, .problems = cluster::find_problems(plan, review.now)});
         } else {
           auto json = playbook::to_json(plan, review.preview);
           json.set("path", versions_of(review.path));

@@ -64,16 +64,23 @@ std::string overview_of(const Session& session, const Review& review, run::Appro
 // the cluster. Returns 0 if so; otherwise prints an error and returns the exit code.
 int verify_names(const Session& session, const Review& review);
 
+// What print_verdict() shows or refers to besides the findings.
+struct VerdictContext {
+  std::optional<rules::Advice> advice = {};
+  std::string overview = {};                      // the text printed before
+  std::vector<cluster::Diagnosis> problems = {};  // for the commands that cure the findings
+};
+
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
-// there is an error, or a risk that is not accepted. `overview` is the text printed before, if any.
+// there is an error, or a risk that is not accepted.
 int print_verdict(const Settings& settings,
                   const findings::Findings& found,
                   const findings::Acceptances& accepted,
-                  const std::optional<rules::Advice>& advice = {},
-                  const std::string& overview = {});
+                  const VerdictContext& context = {});
 
-// Returns a hint that shows the `natsctl repair` command for the current cluster.
-std::string repair_hint(const Settings& settings);
+// Formats these commands for the current cluster, so that they can be copied.
+std::string remedies_text(const Settings& settings,
+                          const std::vector<cluster::RemedyCommand>& commands);
 
 struct RehearsalResult {
   run::Reason reason = run::Reason::not_ready;  // or succeeded, or rehearsal_failed

@@ -136,16 +136,31 @@ class RecentInspections {
   base::Time taken_;
 };
 
-bool all_healthy(const Session& session,
-                 const cluster::Snapshot& snapshot,
-                 const cluster::Inspections& inspections) {
-  const auto is_planned = [&](const auto& name) { return session.plan.is_member(name); };
-  return session.missing.empty() && cluster::diagnose_cluster(session.plan, snapshot).empty() &&
-         std::ranges::all_of(session.found_down, is_planned) &&
-         std::all_of(
-             session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
-               return cluster::diagnose(snapshot, node.name, inspections).is_healthy();
-             });
+using Problems = std::vector<cluster::Diagnosis>;
+
+// The text, the JSON and the exit code all come from this list (I40).
+Problems list_problems(const Session& session,
+                       const cluster::Snapshot& snapshot,
+                       const cluster::Inspections& inspections) {
+  auto problems =
+      cluster::find_problems(session.plan, snapshot, shown_servers(session, snapshot), inspections);
+  for (const auto& finding : to_findings(session.missing)) {
+    const auto problem = std::ranges::find(problems, finding.subject, &cluster::Diagnosis::node);
+    if (problem == problems.end()) continue;
+    problem->cause = finding.subject + ": " + finding.what;
+    if (problem->cause.ends_with('.')) problem->cause.pop_back();
+    problem->remedy = finding.remedy;
+  }
+  return problems;
+}
+
+// An excluded server or the temporary node is shown, but does not count.
+int exit_code_for(const Session& session, const Problems& problems) {
+  const bool is_healthy = std::ranges::all_of(problems, [&](const cluster::Diagnosis& problem) {
+    return problem.is_about_server() && session.plan.find(problem.node) != nullptr &&
+           !session.plan.is_member(problem.node);
+  });
+  return is_healthy && session.missing.empty() ? run::kSuccess : run::kRefused;
 }
 
 // Follows the live run of the state directory, if it is for the session's cluster.
@@ -190,18 +205,11 @@ class LiveRun {
 std::string describe_problems(const Session& session,
                               const std::string& wait,
                               const cluster::Snapshot& now,
-                              const cluster::Inspections& inspections,
+                              const Problems& problems,
                               int width) {
   if (!wait.empty()) return output::wrap(wait, width);
-  auto servers = shown_servers(session, now);
-  std::string missing;
-  for (const auto& finding : to_findings(session.missing)) {
-    std::erase(servers, finding.subject);
-    missing += output::wrap(finding.subject + ": " + finding.what + " " + finding.remedy, width);
-  }
-  return output::diagnoses_text(
-             servers, now, inspections, cluster::diagnose_cluster(session.plan, now), width) +
-         missing;
+  return output::diagnoses_text(problems, now, width) +
+         remedies_text(session.settings, cluster::commands_of(problems));
 }
 
 // Returns a line that explains the terms in the table and in the text below it, if there are any.
@@ -216,13 +224,22 @@ std::string legend_of(const output::Table& table,
                       terminal.width);
 }
 
-base::Json problems_json(const Session& session, const cluster::Snapshot& now) {
+base::Json problems_json(const Settings& settings,
+                         const Problems& problems,
+                         const cluster::Snapshot& now) {
   auto list = base::Json::array();
-  for (const auto& problem : cluster::diagnose_cluster(session.plan, now)) {
-    list.push(base::Json::object({{"name", problem.node},
-                                  {"state", name_of(problem.health)},
-                                  {"cause", problem.cause},
-                                  {"remedy", problem.remedy}}));
+  for (const auto& problem : problems) {
+    auto json = base::Json::object({{"name", problem.node},
+                                    {"state", name_of(problem.health)},
+                                    {"cause", problem.cause},
+                                    {"symptoms", base::Json(cluster::find_symptoms(now, problem))},
+                                    {"remedy", problem.remedy},
+                                    {"transient", problem.is_transient()}});
+    for (const auto& option : run::remedy_options(cluster::commands_of({problem}),
+                                                  settings.cluster_arguments,
+                                                  settings.state_dir_option()))
+      json.set("command", option.command);
+    list.push(std::move(json));
   }
   return list;
 }
@@ -250,6 +267,7 @@ int print_status(Session session, LiveRun& live_run) {
   const auto servers = shown_servers(session, snapshot);
   const auto drains = estimate_drain_times(session, snapshot);
   const auto inspections = inspect_members(session, snapshot);
+  const auto problems = list_problems(session, snapshot, inspections);
   const auto wait = live_run.describe_wait();
   const auto unfinished = read_unfinished_run(session);
   const auto controller =
@@ -259,8 +277,7 @@ int print_status(Session session, LiveRun& live_run) {
     auto json = output::cluster_json(servers, snapshot, drains, inspections);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
-    if (const auto problems = problems_json(session, snapshot); !problems.items().empty())
-      json.set("problems", problems);
+    json.set("problems", problems_json(session.settings, problems, snapshot));
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
     if (!controller.empty()) json.set("controller", controller);
@@ -279,15 +296,15 @@ int print_status(Session session, LiveRun& live_run) {
                              controller}) {
       if (!line.empty()) text += output::wrap(line, terminal.width);
     }
-    text += describe_problems(session, wait, snapshot, inspections, terminal.width);
+    text += describe_problems(session, wait, snapshot, problems, terminal.width);
     if (const auto run = describe_unfinished_run(unfinished); !run.empty() && wait.empty())
       text += output::wrap(run, terminal.width);
     if (!damage.empty())
-      text += "\n" + output::findings_text(damage, {}, terminal) + repair_hint(session.settings);
+      text += "\n" + output::findings_text(damage, {}, terminal) + "\n" +
+              remedies_text(session.settings, {run::repair_command()});
     output::print(legend_of(table, text, terminal) + text);
   }
-  return all_healthy(session, snapshot, inspections) && damage.empty() ? run::kSuccess
-                                                                       : run::kRefused;
+  return damage.empty() ? exit_code_for(session, problems) : run::kRefused;
 }
 
 int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval) {
@@ -302,6 +319,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
   output::LinePrinter printer(output::console().out(), session.settings.terminal());
   auto snapshot = session.poller->fetch();
   RecentInspections recent;
+  Problems problems;
   bool first = true;
   do {
     if (!std::exchange(first, false)) {
@@ -321,10 +339,11 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
                                              estimate_drain_times(session, snapshot),
                                              inspections);
     auto lines = format_table(table, printer.terminal());
+    problems = list_problems(session, snapshot, inspections);
     auto text =
         output::jetstream_line(snapshot) + "\n" +
         describe_problems(
-            session, live_run.describe_wait(), snapshot, inspections, printer.terminal().width - 1);
+            session, live_run.describe_wait(), snapshot, problems, printer.terminal().width - 1);
     text.insert(0, legend_of(table, text, printer.terminal()));
     for (auto& line : base::split(text, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
@@ -337,8 +356,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
         output::print_line(line);
     }
   } while (session.clock->wait(interval, session.settings.graceful()));
-  return all_healthy(session, snapshot, recent.update(session, snapshot)) ? run::kSuccess
-                                                                          : run::kRefused;
+  return exit_code_for(session, problems);
 }
 
 }  // namespace

@@ -441,6 +441,7 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     // Keep the original arguments, so that a failed hop can be retried with the original command.
     auto of_path = settings;
     of_path.arguments = state.arguments;
+    of_path.cluster_arguments = state.cluster_arguments;
     Session session(of_path, *std::move(next));
     MonitoringProxy proxy(session);
     if (const int exit_code = proxy.open(true)) return exit_code;

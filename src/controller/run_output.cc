@@ -46,9 +46,15 @@ std::string RunOutput::add(const std::string& line) {
     return text;
   }
 
-  for (const auto* list : {"servers", "problems"}) {
+  // The problems come first, because they explain the state of the other servers.
+  for (const auto* list : {"problems", "servers"}) {
     for (const auto& one : (*json)[list].items()) {
-      if (const auto health = cluster::parse_health(one["state"].text()))
+      const auto health = cluster::parse_health(one["state"].text());
+      const auto is_same = [&](const cluster::Diagnosis& known) {
+        return known.node == one["name"].text() && known.health == health &&
+               known.is_about_server();
+      };
+      if (health && std::ranges::none_of(servers, is_same))
         servers.push_back({one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
     }
   }

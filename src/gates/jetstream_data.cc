@@ -82,7 +82,7 @@ void add_replica_differences(LimitedResults& problems,
                   stream.name() + " " + what,
                   "the same messages",
                   persistence,
-                  "run natsctl repair, then resume; if the repair finds nothing, add --good " +
+                  "repair the stream, then resume; if natsctl repair finds nothing, add --good " +
                       base::shell_word(stream.path() + "=SERVER")},
                  cluster::kStreamDamaged,
                  stream.path());

@@ -66,14 +66,14 @@ void check_routes(ConditionResults& results,
 // or deletes it, and until 2.9.16 also under load. Only two consecutive reports count, and none during
 // the first election of the group.
 bool is_transient_error(const nats::Healthz& health, const cluster::Sample& sample) {
-  return health.error.find("is not current") != std::string::npos &&
+  return cluster::cause_of(health) == cluster::HealthzCause::not_current &&
          ((sample.previous_poll && sample.previous_poll->healthy) ||
           are_forming(find_unhealthy_assets(health), sample));
 }
 
 // Returns whether a missing meta leader can be explained by other servers being down.
 bool lacks_other_servers(const GateContext& context, const nats::Healthz& health) {
-  return health.error.find("meta leader") != std::string::npos &&
+  return cluster::cause_of(health) == cluster::HealthzCause::no_meta_leader &&
          responsive_nodes(context).size() < expected_nodes(context).size();
 }
 

@@ -131,24 +131,18 @@ std::string explain_columns(const Table& table) {
   return has_drain ? "DRAIN is the time to move a server's clients away." : "";
 }
 
-std::string diagnoses_text(const std::vector<std::string>& nodes,
+std::string diagnoses_text(const std::vector<cluster::Diagnosis>& problems,
                            const cluster::Snapshot& snapshot,
-                           const cluster::Inspections& inspections,
-                           const std::vector<cluster::Diagnosis>& of_cluster,
                            int width) {
   constexpr int kSymptomIndent = 2;
-  std::vector<cluster::Diagnosis> all;
-  for (const auto& node : nodes)
-    all.push_back(cluster::diagnose(snapshot, node, inspections));
-  const bool has_outage = std::ranges::any_of(all, &cluster::Diagnosis::is_unavailable) ||
-                          std::ranges::any_of(of_cluster, &cluster::Diagnosis::is_about_links);
-
+  constexpr std::size_t kMaxListed = 5;
   const bool uses_jetstream = std::ranges::any_of(
       snapshot.nodes, [](const auto& node) { return cluster::has_jetstream(node.second); });
 
   std::string text;
-  for (const auto& diagnosis : all) {
-    if (diagnosis.is_healthy() || (has_outage && !diagnosis.is_at_fault())) continue;
+  std::size_t of_cluster = 0;
+  for (const auto& diagnosis : problems) {
+    if (!diagnosis.is_about_server() && ++of_cluster > kMaxListed) continue;
     text += wrap(describe(diagnosis), width);
     for (const auto& symptom : cluster::find_symptoms(snapshot, diagnosis))
       text += wrap(symptom, width, kSymptomIndent);
@@ -158,13 +152,9 @@ std::string diagnoses_text(const std::vector<std::string>& nodes,
                    width,
                    kSymptomIndent);
   }
-
-  constexpr std::size_t kMaxListed = 5;
-  for (std::size_t i = 0; i < std::min(kMaxListed, of_cluster.size()); ++i)
-    text += wrap(describe(of_cluster[i]), width);
-  if (of_cluster.size() > kMaxListed)
+  if (of_cluster > kMaxListed)
     text += fmt::format("--output json lists {}.\n",
-                        base::count_of(of_cluster.size() - kMaxListed, "more problem"));
+                        base::count_of(of_cluster - kMaxListed, "more problem"));
   return text;
 }
 
@@ -199,11 +189,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
     const auto* sample = snapshot.find(node);
     const auto diagnosis = cluster::diagnose(snapshot, node, inspections);
     auto json = base::Json::object({{"name", node}, {"state", name_of(diagnosis.health)}});
-    if (!diagnosis.is_healthy()) {
-      json.set("cause", diagnosis.cause);
-      json.set("remedy", diagnosis.remedy);
-      json.set("symptoms", base::Json(cluster::find_symptoms(snapshot, diagnosis)));
-    }
+    if (!diagnosis.is_healthy()) json.set("cause", diagnosis.cause);
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
       const auto names = route_peer_names(*sample, snapshot);

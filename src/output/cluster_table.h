@@ -31,12 +31,10 @@ Table cluster_table(const std::vector<std::string>& nodes,
 // Returns a sentence that explains the DRAIN column, or an empty string if the table omits it.
 std::string explain_columns(const Table& table);
 
-// Returns the cause, the remedy and the symptoms of each server's problem, for the text below the
-// table. Omits servers whose problem may be due to the outage of another one.
-std::string diagnoses_text(const std::vector<std::string>& nodes,
+// Returns the cause, the remedy and the symptoms of each problem, for the text below the table. Lists
+// only the first few that are not about a server.
+std::string diagnoses_text(const std::vector<cluster::Diagnosis>& problems,
                            const cluster::Snapshot& snapshot,
-                           const cluster::Inspections& inspections,
-                           const std::vector<cluster::Diagnosis>& of_cluster,
                            int width);
 
 // Returns a compact server table for the live progress display, built only from data in the run's

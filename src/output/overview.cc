@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
@@ -418,9 +419,10 @@ std::string overview_of_reload(const plan::Plan& plan,
          row("replaces", base::first_few(details.replaced, kMaxHostChanges), terminal) +
          row("reloads",
              followed(base::first_few(reloaded, kMaxOrderedNodes),
-                      playbook::reloads_together(steps)
-                          ? ", all at once because the route password may change"
-                          : ""),
+                      !playbook::reloads_together(steps) ? ""
+                      : cluster::has_missing_route(plan, now)
+                          ? ", all at once to restore the missing routes"
+                          : ", all at once because the route password may change"),
              terminal) +
          row("restarts",
              followed(describe_node_order(restarted, view),

@@ -232,8 +232,8 @@ std::string follow_ups_text(const run::RunState& state, int width) {
   return text;
 }
 
-std::string recovery_options_text(const run::RunState& state, const Terminal& terminal) {
-  const auto options = run::recovery_options(state);
+std::string commands_text(const std::vector<run::RecoveryOption>& options,
+                          const Terminal& terminal) {
   std::size_t width = 0;
   std::size_t longest = 0;
   for (const auto& option : options) {
@@ -250,6 +250,10 @@ std::string recovery_options_text(const run::RunState& state, const Terminal& te
             terminal.paint(Color::bold, option.command) + "\n";
   }
   return text;
+}
+
+std::string recovery_options_text(const run::RunState& state, const Terminal& terminal) {
+  return commands_text(run::recovery_options(state), terminal);
 }
 
 std::string next_steps_text(const run::RunState& state,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "output/progress_state.h"
+#include "run/recovery_options.h"
 
 #include <string>
 #include <vector>
@@ -49,5 +50,9 @@ std::string recovery_options_text(const run::RunState& state, const Terminal& te
 
 // Returns the tasks that the run leaves to the operator, word-wrapped except for commands.
 std::string follow_ups_text(const run::RunState& state, int width);
+
+// Formats each command after its purpose. Commands are never wrapped, so that they can be copied.
+std::string commands_text(const std::vector<run::RecoveryOption>& options,
+                          const Terminal& terminal);
 
 }  // namespace output

@@ -46,6 +46,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("natsctl", data.natsctl);
   field("command", data.command);
   field("arguments", data.arguments);
+  field("cluster_arguments", data.cluster_arguments);
   field("state_dir", data.state_dir);
   field("host", data.host);
   field("user", data.user);
@@ -197,6 +198,11 @@ void map_fields(ConsumerReport& data, auto&& field) {
   field("stalled", data.stalled);
 }
 
+void map_fields(cluster::RemedyCommand& data, auto&& field) {
+  field("purpose", data.purpose);
+  field("arguments", data.arguments);
+}
+
 void map_fields(Ending& data, auto&& field) {
   field("reason", data.reason);
   std::int64_t exit_code = exit_code_of(data.reason);  // for scripts; natsctl reads only the reason
@@ -207,6 +213,7 @@ void map_fields(Ending& data, auto&& field) {
   field("risks", data.risks);
   field("follow_ups", data.follow_ups);
   field("impact", data.impact);
+  field("remedies", data.remedies);
   field("faulty_servers", data.faulty_servers);
   field("consumers", data.consumers);
   field("longest_outage", data.longest_outage);

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/proc.h"
+#include "cluster/diagnosis.h"
 #include "cluster/sample.h"
 #include "cluster/server_status.h"
 #include "findings/finding.h"
@@ -55,6 +56,8 @@ struct RunStarted {
   // The natsctl arguments without --state-dir, used to repeat the command. They never contain
   // secrets.
   std::vector<std::string> arguments = {};
+  std::vector<std::string> cluster_arguments =
+      {};                      // those that name the cluster and its credentials
   std::string state_dir = {};  // empty for the default directory
   std::string host = {};
   std::string user = {};  // who started the run: "alice@laptop"
@@ -277,9 +280,10 @@ struct Ending {
   std::optional<probe::ProbeResult> traffic = {};
   cluster::Baseline jetstream = {};  // only cluster::kWholeCluster; empty without JetStream
   ApplicationCount applications = {};
-  std::vector<std::string> risks = {};       // risks that must be accepted to continue
-  std::vector<std::string> follow_ups = {};  // manual follow-up tasks, one sentence each
-  std::vector<std::string> impact = {};      // describes the impact on applications
+  std::vector<std::string> risks = {};                // risks that must be accepted to continue
+  std::vector<std::string> follow_ups = {};           // manual follow-up tasks, one sentence each
+  std::vector<std::string> impact = {};               // describes the impact on applications
+  std::vector<cluster::RemedyCommand> remedies = {};  // for the problems in `impact`
   // The servers that are unavailable, or that there is evidence about.
   std::vector<std::string> faulty_servers = {};
   ConsumerReport consumers = {};

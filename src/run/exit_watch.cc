@@ -160,6 +160,7 @@ Result<std::vector<cluster::Diagnosis>> ExitWatch::diagnose(const cluster::Snaps
     if (now.find(node.name) == nullptr) continue;
     members.push_back(node.name);
     auto& inspection = inspections[node.name];
+    inspection.is_pod = platform::uses_pod_template(node);
     if (state.servers.contains(node.name)) {
       if (is_running_.contains(node.name)) inspection.is_running = is_running_.at(node.name);
     } else if (const auto* exited = state.last_exit_of(node.name)) {

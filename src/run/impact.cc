@@ -187,7 +187,7 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
 Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evidence) {
   if (const auto damaged = list_risk_subjects(evidence, cluster::kStreamDamaged); !damaged.empty())
     return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
-            "Resuming or rolling back won't fix this. Run `natsctl repair`."};
+            "Resuming or rolling back won't fix this. The replicas need a repair."};
   // The subscription check also fails if a server is down, which says nothing about subscribers.
   if (has_unavailable_server(evidence) || !state.crashed.empty()) return {};
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;

@@ -107,7 +107,7 @@ bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faul
 }
 
 // A revert would not mend a route, and its own gate would fail as well.
-bool has_missing_route(const plan::Plan& plan, const cluster::Snapshot& now) {
+bool is_mesh_incomplete(const plan::Plan& plan, const cluster::Snapshot& now) {
   return std::ranges::any_of(cluster::diagnose_cluster(plan, now), [](const auto& problem) {
     return problem.health == cluster::Health::no_route ||
            problem.health == cluster::Health::connecting;
@@ -213,7 +213,7 @@ base::Result<Decision> decide_response(Execution& run,
   if (step.is_of_member()) incident.phase = state.phase_of(step.node);
   incident.has_faulty_peer =
       has_faulty_peer(state, step, faults) ||
-      (incident.evidence == Evidence::none && has_missing_route(run.context.plan, now));
+      (incident.evidence == Evidence::none && is_mesh_incomplete(run.context.plan, now));
   incident.is_evidence_stored = attempt == Attempt::stored;
   incident.is_starting = reason_to_pause(run, failure) == Reason::no_progress;
   incident.is_disturbed = is_disturbed(run, step, decision, now);

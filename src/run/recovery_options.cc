@@ -16,7 +16,6 @@
 #include "run/status.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 
@@ -69,6 +68,23 @@ bool is_worth_repeating(const RunState& state) {
   if (state.reason == Reason::replicas_kept) return true;
   return !are_steps_done && state.reason != Reason::rolled_back &&
          state.reason != Reason::superseded;
+}
+
+// An unfinished run only allows the restart of a faulty server, and a repair.
+std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
+  auto commands = state.remedies;
+  std::erase_if(commands, [&](const auto& command) {
+    // The command that repeats a reload is offered separately.
+    return state.phase == Phase::running ||
+           (state.steps.operation == playbook::OperationKind::reload &&
+            command == cluster::reload_command()) ||
+           (state.phase != Phase::finished && !base::contains(command.arguments, "--only"));
+  });
+  const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
+    return findings::id_of(risk) == cluster::kStreamDamaged.id;
+  });
+  if (has_damage) commands.push_back(repair_command());
+  return commands;
 }
 
 std::string continue_label(const RunState& state) {
@@ -153,30 +169,25 @@ Arguments without_options(Arguments arguments, const Arguments& flags, const Arg
   return arguments;
 }
 
-Arguments arguments_of_repair(Arguments arguments) {
-  arguments = without_options(
-      std::move(arguments),
-      {"-y", "--yes", "--dry-run", "--rehearse", "--reboot", "--outdated", "-w", "--watch"},
-      {"--to",
-       "--binary",
-       "--image",
-       "--via",
-       "--playbook",
-       "--keep-online",
-       "--only",
-       "--run",
-       "--run-local",
-       "--interval"});
-  constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
-  const auto command = std::ranges::find_first_of(arguments, kCommands);
-  if (command == arguments.end()) return {};
-  *command = playbook::kRepair;
-  return arguments;
+std::vector<RecoveryOption> remedy_options(const std::vector<cluster::RemedyCommand>& commands,
+                                           const Arguments& cluster_arguments,
+                                           const std::string& state_dir) {
+  std::vector<RecoveryOption> options;
+  if (cluster_arguments.empty()) return options;
+  for (const auto& [purpose, arguments] : commands)
+    options.push_back(
+        {purpose, command_line(state_dir, append_arguments(arguments, cluster_arguments))});
+  return options;
+}
+
+cluster::RemedyCommand repair_command() {
+  return {"To repair", {playbook::kRepair}};
 }
 
 std::vector<RecoveryOption> recovery_options(const RunState& state) {
-  std::vector<RecoveryOption> options;
-  if (state.succeeded() || state.run.empty()) return options;
+  if (state.run.empty()) return {};
+  auto options = remedy_options(allowed_remedies(state), state.cluster_arguments, state.state_dir);
+  if (state.succeeded()) return options;
   const auto add = [&](std::string purpose, Arguments arguments) {
     options.push_back(
         {std::move(purpose),
@@ -187,12 +198,6 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
   const auto continue_args = is_finished ? state.arguments : Arguments{"resume", state.run};
   const Arguments roll_back = {"rollback", state.run};
   const bool can_continue = !is_finished || is_worth_repeating(state);
-
-  const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
-    return findings::id_of(risk) == cluster::kStreamDamaged.id;
-  });
-  if (const auto repair = arguments_of_repair(state.arguments); has_damage && !repair.empty())
-    add("To repair", repair);
 
   if (can_continue) add(continue_label(state), continue_args);
   if (can_continue && !state.open_risks.empty()) {

@@ -16,11 +16,18 @@ struct RecoveryOption {
 };
 
 // Returns the commands that the operator can run next, omitting any that natsctl would refuse.
-// Returns none for a successful run. A run without a final event is treated as killed.
+// A successful run only has those of its remedies. A run without a final event is treated as killed.
 std::vector<RecoveryOption> recovery_options(const RunState& state);
 
 // Returns a shell-quoted natsctl command line. `state_dir` is empty for the default directory.
 std::string command_line(const std::string& state_dir, std::vector<std::string> arguments);
+
+// Completes each command with the arguments that name the cluster. Returns none without those.
+std::vector<RecoveryOption> remedy_options(const std::vector<cluster::RemedyCommand>& commands,
+                                           const std::vector<std::string>& cluster_arguments,
+                                           const std::string& state_dir);
+
+cluster::RemedyCommand repair_command();
 
 // Summarizes the server versions according to the journal: "A, B are on 2.10.29. D is on 2.10.27."
 // Returns "Nothing was changed." only if no step ever started a change.
@@ -39,9 +46,5 @@ std::string describe_wait(const RunState& state);
 std::vector<std::string> without_options(std::vector<std::string> arguments,
                                          const std::vector<std::string>& flags,
                                          const std::vector<std::string>& valued);
-
-// Converts another command's arguments into those of `natsctl repair` for the same cluster. Returns
-// an empty list if the command cannot be converted.
-std::vector<std::string> arguments_of_repair(std::vector<std::string> arguments);
 
 }  // namespace run

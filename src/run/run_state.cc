@@ -43,6 +43,7 @@ struct Transition {
     state.command = started.command;
     state.plan_file = started.plan_file;
     state.arguments = started.arguments;
+    state.cluster_arguments = started.cluster_arguments;
     state.state_dir = started.state_dir;
     state.user = started.user;
     state.controls = started.controls;
@@ -305,6 +306,7 @@ struct Transition {
     state.rollback_risks = ending.rollback_risks;
     state.follow_ups = ending.follow_ups;
     state.impact = ending.impact;
+    state.remedies = ending.remedies;
     state.canary = ending.canary;
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =

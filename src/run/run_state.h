@@ -40,6 +40,7 @@ struct RunState {
   std::string command;    // subcommand, such as "upgrade"
   std::string plan_file;  // path as specified; the text is stored next to the journal
   std::vector<std::string> arguments;  // command line, without --state-dir
+  std::vector<std::string> cluster_arguments;
   std::vector<std::string> changes;
   std::string state_dir;
   std::string user;  // who started the run
@@ -56,6 +57,7 @@ struct RunState {
   std::vector<std::string> rollback_risks;
   std::vector<std::string> follow_ups;
   std::vector<std::string> impact;
+  std::vector<cluster::RemedyCommand> remedies;
   findings::Findings findings;           // from preflight checks and steps
   std::vector<std::string> canary = {};  // see Ending::canary
   findings::Findings inconclusive = {};  // the open verdicts of the latest canary analysis

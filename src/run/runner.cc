@@ -151,7 +151,8 @@ std::vector<std::string> find_faulty_servers(const Execution& run,
 }
 
 // Returns the lasting problems that are not about one server.
-std::vector<cluster::Diagnosis> find_problems(const Execution& run, const cluster::Snapshot& now) {
+std::vector<cluster::Diagnosis> find_lasting_problems(const Execution& run,
+                                                      const cluster::Snapshot& now) {
   auto problems = cluster::diagnose_cluster(run.context.plan, now);
   std::erase_if(problems, [](const auto& problem) { return problem.is_transient(); });
   return problems;
@@ -615,7 +616,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, faults, ending);
-  const auto problems = can_diagnose ? find_problems(run_, now) : std::vector<cluster::Diagnosis>();
+  const auto problems =
+      can_diagnose ? find_lasting_problems(run_, now) : std::vector<cluster::Diagnosis>();
   ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
   const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
   ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
@@ -639,6 +641,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .now = now,
                                      .kept_for_quorum = outcome.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});
+    ending.remedies = cluster::commands_of(faults);
+    std::ranges::move(cluster::commands_of(problems), std::back_inserter(ending.remedies));
     ending.follow_ups = clean_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.follow_ups));
     auto mixed = is_rolled_back(outcome.reason) ? describe_servers_not_rolled_back(state()) : "";

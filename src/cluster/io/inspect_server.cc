@@ -21,7 +21,7 @@ Inspection inspect_process(const plan::Node& node,
                        platform::traits_of(node.executor).has_own_network ||
                        !net::tunnel_status(std::vector{node}).failure.empty();
   if (!is_down) return {};
-  Inspection inspection{.is_running = false};
+  Inspection inspection{.is_running = false, .is_pod = platform::uses_pod_template(node)};
   if (const auto exit = executor.find_exit({}); exit && *exit != platform::ServerExit())
     inspection.last_exit = *exit;
   return inspection;

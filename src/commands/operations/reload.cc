@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "checks/jetstream_checks.h"
+#include "cluster/cluster_diagnosis.h"
 #include "commands/operations/operation.h"
 #include "commands/unfinished_run.h"
 #include "config/config_files.h"
@@ -110,10 +111,21 @@ rules::ReloadPrediction predict_reload(const Session& session,
   return rules::predict_reload(rules::built_in_rules(), facts);
 }
 
+// Monitoring does not report credentials or certificates, so any edit in place may have changed them.
+bool may_change_routes(const ConfigChange& change, const config::ServerConfig& next) {
+  const auto tls = next.tls(config::Listener::cluster);
+  const auto is_new = [&](const std::string& file) { return next.new_text_of(file) != nullptr; };
+  return std::ranges::any_of(change.differences,
+                             [](const auto& one) { return one.key.starts_with("cluster"); }) ||
+         (!change.edited.empty() && (tls || !next.route_credentials().empty())) ||
+         (tls && std::ranges::any_of(next.tls_files(), is_new));
+}
+
 struct ReloadAssessment {
   ConfigChange change;
   bool is_known = false;  // if false, the checks report the reason
   bool may_change_route_credentials = false;
+  bool may_change_routes = false;
   bool toggles_jetstream = false;
 };
 
@@ -149,6 +161,7 @@ ReloadAssessment examine_server(const Session& session,
   result.may_change_route_credentials =
       (edit || !change.differences.empty()) &&
       checks::changes_route_credentials(session.plan, server, *next).value_or(true);
+  result.may_change_routes = may_change_routes(change, *next);
   result.toggles_jetstream = next->jetstream().enabled != cluster::has_jetstream(*sample);
   add_replaced_certificates(change, executor, *next);
   return result;
@@ -238,6 +251,8 @@ class Reload final : public Operation {
       nodes.push_back(&node);
 
     const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
+    // The mesh may only be complete after the last server, so no gate can follow the first (I39).
+    const bool lacks_routes = cluster::has_missing_route(session.plan, review.now);
     std::mutex mutex;
     bool has_restarts = false;
     platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
@@ -251,7 +266,8 @@ class Reload final : public Operation {
       }
       if (must_restart || !change.prediction.restart_reasons.empty()) load = ConfigLoad::restart;
       has_restarts = has_restarts || load == ConfigLoad::restart;
-      view.reloads_together = view.reloads_together || result.may_change_route_credentials;
+      view.reloads_together = view.reloads_together || result.may_change_route_credentials ||
+                              (lacks_routes && result.may_change_routes);
       view.toggles_jetstream = view.toggles_jetstream || result.toggles_jetstream;
       review.config_changes[node.name] = change;
     });

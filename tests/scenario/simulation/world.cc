@@ -179,6 +179,8 @@ void World::reload(Host& host) {
     return;
   }
   ++host.reloads;
+  if (config::settings_in(*next)["cluster.routes"] != before["cluster.routes"])
+    host.cut_off_from.clear();
   load(*host.server, *std::move(next));
   for (auto& client : clients) {
     if (client.host == host.name) authorize(client);

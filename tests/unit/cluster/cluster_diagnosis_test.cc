@@ -28,7 +28,7 @@ struct ClusterFixture {
       sample.varz->now = sample.varz->start + uptime;
       adjust(sample);
     }
-    return cluster::diagnose_cluster(servers.plan(), now);
+    return cluster::find_problems(servers.plan(), now);
   }
 
   States states() const {
@@ -47,10 +47,12 @@ struct ClusterFixture {
 }  // namespace
 
 TEST_SUITE("cluster: diagnosis of the cluster") {
-  TEST_CASE_FIXTURE(ClusterFixture, "neither a healthy cluster nor a stopped server has one") {
+  TEST_CASE_FIXTURE(ClusterFixture,
+                    "a healthy cluster has none, and a stopped server only its own") {
     CHECK(diagnoses().empty());
     servers.change("D", [](auto& server) { server.up = false; });
-    CHECK(diagnoses().empty());
+    REQUIRE(diagnoses().size() == 1);
+    CHECK(diagnoses()[0].node == "D");
   }
 
   TEST_CASE_FIXTURE(ClusterFixture, "waiting helps a missing route only after a start") {
@@ -60,6 +62,30 @@ TEST_SUITE("cluster: diagnosis of the cluster") {
     CHECK_FALSE(diagnoses()[0].is_transient());
     uptime = 5s;
     CHECK(diagnoses().at(0).is_transient());
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "waiting is not advised for a symptom of a missing route") {
+    servers.change("B", [](auto& server) {
+      server.healthy = false;
+      server.health_error = "JetStream is not current with the meta leader";
+    });
+    CHECK(states() == States{Health::catching_up});
+    cut_route();
+    CHECK(states() == States{Health::no_route});
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "a consumer is offline if it stays leaderless on its own") {
+    const auto show_leaderless = [&] {
+      jetstream.show(servers, [](const std::string&, nats::Jsz& jsz) {
+        jsz.account_details[0].stream_detail[0].consumer_detail[0].cluster->leader = "";
+      });
+    };
+    show_leaderless();
+    CHECK(diagnoses().empty());
+    show_leaderless();
+    CHECK(states() == States{Health::consumer_offline});
+    cut_route();
+    CHECK(states() == States{Health::no_route});
   }
 
   TEST_CASE_FIXTURE(ClusterFixture, "a configured gateway must be connected") {
@@ -86,7 +112,8 @@ TEST_SUITE("cluster: diagnosis of the cluster") {
     SUBCASE("two servers are down") {
       for (const auto* node : {"B", "D"})
         servers.change(node, [](auto& server) { server.up = false; });
-      CHECK(states() == States{Health::no_meta_quorum});
+      CHECK(states().size() == 3);
+      CHECK(states().back() == Health::no_meta_quorum);
     }
   }
 

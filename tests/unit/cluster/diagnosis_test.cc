@@ -82,7 +82,7 @@ TEST_SUITE("cluster: diagnosis") {
       "a server with JetStream disabled needs a restart, and its leaderless streams are symptoms") {
     fail_healthz("JetStream not enabled (10076)");
     CHECK(diagnosis().health == Health::jetstream_disabled);
-    CHECK(diagnosis().remedy.find("natsctl restart --only D") != std::string::npos);
+    CHECK(diagnosis().command->arguments == std::vector<std::string>{"restart", "--only", "D"});
     CHECK(cluster::find_symptoms(now(), diagnosis()) ==
           std::vector<std::string>{"Streams with a replica offline: APP/ORDERS"});
 
@@ -90,6 +90,22 @@ TEST_SUITE("cluster: diagnosis") {
     jetstream.show(servers);
     CHECK(diagnosis().cause == "D was removed from the JetStream meta group");
     CHECK_FALSE(diagnosis().is_out_of_service());
+  }
+
+  TEST_CASE_FIXTURE(DiagnosisFixture, "a server that its meta leader does not list was removed") {
+    jetstream.peers = {"A", "B"};
+    jetstream.show(servers);
+    CHECK(diagnosis().health == Health::removed);
+    CHECK(cluster::diagnose(now(std::chrono::seconds(2)), "D").is_healthy());
+    jetstream.meta_leader = "";
+    jetstream.show(servers);
+    CHECK(diagnosis().health != Health::removed);
+  }
+
+  TEST_CASE_FIXTURE(DiagnosisFixture, "an operator is not told to start a Pod") {
+    servers.change("D", [](auto& server) { server.up = false; });
+    CHECK(diagnosis({.is_running = false}).remedy.starts_with("Start D"));
+    CHECK(diagnosis({.is_running = false, .is_pod = true}).remedy.starts_with("Kubernetes keeps"));
   }
 
   TEST_CASE_FIXTURE(DiagnosisFixture, "a server is isolated only if its peers reach each other") {

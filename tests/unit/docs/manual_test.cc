@@ -10,7 +10,6 @@
 #include "plan/plan_reader.h"
 #include "playbook/playbook_reader.h"
 #include "run/exit_code.h"
-#include "run/recovery_options.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
 
@@ -275,21 +274,6 @@ TEST_SUITE("manual") {
       ++count;
     }
     CHECK(count > 20);
-  }
-
-  TEST_CASE("a suggested repair keeps exactly the options that repair has") {
-    const auto of_repair = options_in(natsctl({"repair", "--help-all"}));
-    for (const std::string command : {"check", "restart", "status", "upgrade"}) {
-      for (const auto& [name, has_value] : options_in(natsctl({command, "--help-all"}))) {
-        std::vector<std::string> given = {command, name, "value", "plan.yaml"};
-        if (!has_value) std::erase(given, "value");
-        auto expected = given;
-        expected.front() = "repair";
-        if (!of_repair.contains(name) || name == "--yes" || name == "--dry-run")
-          expected = {"repair", "plan.yaml"};
-        CHECK(base::join(run::arguments_of_repair(given), " ") == base::join(expected, " "));
-      }
-    }
   }
 
   TEST_CASE("a message names an option only if its command has it") {

@@ -140,7 +140,7 @@ TEST_CASE(
   CHECK(has(text, "A     1.0      healthy         12"));
   CHECK(has(text, "B\n"));
   CHECK(has(text, "not responding"));
-  const auto causes = output::diagnoses_text({"A", "B", "C"}, snapshot, {}, {}, 80);
+  const auto causes = output::diagnoses_text({cluster::diagnose(snapshot, "C")}, snapshot, 80);
   CHECK(has(causes, "C is not responding: connection refused"));
   for (const auto& line : base::split(causes, '\n'))
     CHECK(line.size() <= 80);
