@@ -395,6 +395,8 @@ class ReplicaComparer {
   bool has_all_messages(const ReplicaSamples& one, const ReplicaSamples& other) const {
     if (counters(one.now).last_seq < counters(other.previous).last_seq) return false;
     if (counters(other.now).messages == 0) return true;
+    // A new replica that was still empty may since have begun at the latest message.
+    if (counters(one.previous).last_seq == 0 && counters(other.previous).messages > 0) return false;
     if (have_same_removals(one.previous, other.previous) && have_same_removals(one.now, other.now))
       return true;
     // A busy key-value bucket overwrites messages, so its message count stays constant.

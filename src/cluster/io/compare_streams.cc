@@ -65,6 +65,8 @@ Comparison compare_streams(Poller& poller,
     std::erase_if(damaged_since,
                   [&](const auto& one) { return !comparison.damages.contains(one.first); });
     bool waits = !comparison.unknown.empty() && time - started < kTimeoutIfUnknown;
+    for (const auto& [key, compared] : comparison.unknown)
+      waits |= compared.damage.has_value();  // the next poll confirms or clears it
     for (const auto& [key, damage] : comparison.damages) {
       const auto needed =
           damage.truncated.empty() ? timeout : std::max(timeout, kTimeoutIfTruncated);

@@ -57,6 +57,22 @@ TEST_SUITE("cluster: damage") {
     CHECK(damage()->describe() == "The replica on D is missing 130 messages.");
   }
 
+  TEST_CASE_FIXTURE(Replicas, "a new replica is not complete until two samples show its messages") {
+    const auto is_unknown = [&] {
+      return cluster::compare_streams(cluster.snapshot(clock.now())).unknown.contains("APP/ORDERS");
+    };
+    poll({state(1904, 1904), state(0, 0, 0), state(1904, 1904)});
+    poll({state(1908, 1908), state(3, 1908, 1906), state(1908, 1908)});
+    CHECK(is_unknown());
+    poll({state(1910, 1910), state(5, 1910, 1906), state(1910, 1910)});
+    CHECK(lacking() == Lacking{{"B", 1905}});
+
+    poll({state(1904, 1904), state(0, 0, 0), state(1904, 1904)});
+    poll_twice({state(1908, 1908), state(1908, 1908), state(1908, 1908)});
+    CHECK_FALSE(is_unknown());
+    CHECK_FALSE(damage());
+  }
+
   TEST_CASE_FIXTURE(Replicas, "replicas that only lag are not damaged") {
     poll({state(600, 600), state(300, 300), state(601, 601)});
     poll({state(620, 620), state(500, 500), state(619, 619)});
