@@ -106,7 +106,14 @@ Condition for_every_server(const std::string& name,
               }
             }
             if (results.size() == 0) results.met("", "none are expected");
-            return results.take();
+            auto all = results.take();
+            // If other servers lack their links too, the network between the sites may be down.
+            const auto unmet =
+                std::ranges::count(all, ConditionStatus::not_met, &ConditionResult::status);
+            for (auto& result : all)
+              result.blames_change = result.status == ConditionStatus::not_met &&
+                                     (unmet == 1 || context.step.node.empty());
+            return all;
           }};
 }
 
@@ -121,15 +128,15 @@ void check_links(ConditionResults& results, const GateContext& context, const pl
 }
 
 std::vector<Condition> link_conditions() {
-  return {blaming_change(for_every_server(
+  return {for_every_server(
               "gateways-connected",
               "every server has a gateway connection to each of the other clusters in the plan, "
               "and to any previously connected cluster that is still reachable from other servers",
-              check_gateways)),
-          blaming_change(for_every_server(
+              check_gateways),
+          for_every_server(
               "leafnodes-connected",
               "every leaf node in the plan is connected to its hub, if the hub is also in the plan",
-              check_hub))};
+              check_hub)};
 }
 
 }  // namespace gates

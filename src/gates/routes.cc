@@ -31,6 +31,20 @@ int count_connections(const nats::RoutePeers& routez) {
   return count;
 }
 
+// Returns whether the server has a complete and stable route to any other. A problem with its other
+// routes may then as well be caused by the network or by the other end.
+bool has_sound_route(const GateContext& context, const cluster::Sample& sample) {
+  for (const auto& peer : sample.routez->peers) {
+    if (sample.previous_poll && peer.newest > sample.previous_poll->newest_route) continue;
+    for (const auto& [name, other] : context.now.nodes) {
+      if (other.varz && other.varz->server_id == peer.remote_id &&
+          peer.in_pool >= expected_pool_size(*sample.varz, *other.varz))
+        return true;
+    }
+  }
+  return false;
+}
+
 // Missing routes are reported by full-mesh.
 void check_pool(ConditionResults& results,
                 const cluster::Sample& from,
@@ -68,9 +82,12 @@ std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
                    *other.sample->varz,
                    in_pool[other.sample->varz->server_id]);
     }
-    if (results.size() == before)
+    if (results.size() == before) {
       results.met(node->name,
                   fmt::format("{} connections", count_connections(*now.sample->routez)));
+    } else if (!has_sound_route(context, *now.sample)) {
+      results.blame_change();
+    }
   }
   return results.take();
 }
@@ -92,6 +109,7 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
                   newest <= previous,
                   newest <= previous ? "no new route" : "a route has just reconnected",
                   expected);
+      if (newest > previous && !has_sound_route(context, *now.sample)) results.blame_change();
     }
   }
   return results.take();
@@ -100,15 +118,13 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> route_conditions() {
-  return {
-      blaming_change({"route-pools-complete",
-                      "every route pool is fully connected, if both servers use pools",
-                      route_pools_complete}),
-      blaming_change(
+  return {{"route-pools-complete",
+           "every route pool is fully connected, if both servers use pools",
+           route_pools_complete},
           {"routes-stable",
            "no route has reconnected since the previous sample; routes flap if two servers have "
            "the same name",
-           routes_stable})};
+           routes_stable}};
 }
 
 }  // namespace gates

@@ -194,7 +194,10 @@ Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evid
   if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
     return {"Subscribers may miss messages published on other servers.",
             "Resuming won't fix this. Reconnect the affected subscribers."};
-  if (!evidence.lag.names.empty()) return describe_lag(state, evidence);
+  // A replica cannot catch up over a link that is down.
+  if (!evidence.lag.names.empty() &&
+      std::ranges::none_of(evidence.problems, &cluster::Diagnosis::is_about_links))
+    return describe_lag(state, evidence);
   return {};
 }
 

@@ -184,6 +184,28 @@ TEST_SUITE("gates: conditions") {
           "routes-stable: B: a route has just reconnected, expected stable routes");
   }
 
+  TEST_CASE("unsound routes are blamed on the change only if the server has no sound one") {
+    ConditionFixture fixture;
+    fixture.start_temp();
+    for (const auto* name : {"A", "B", "C"})
+      fixture.change(name, [](auto& s) { s.newest_route_before = s.newest_route; });
+    for (const auto* condition : {"routes-stable", "route-pools-complete"}) {
+      CAPTURE(condition);
+      auto now = fixture.cluster.snapshot(fixture.clock.now());
+      const auto is_blamed_after_reconnect_of = [&](std::size_t peer) {
+        auto& route = now.nodes.at("A").routez->peers.at(peer);
+        ++route.newest, route.in_pool = 1;
+        const auto results = gates::evaluate(
+            {condition},
+            {fixture.plan, fixture.step, now, fixture.before, fixture.clock.now(), true});
+        REQUIRE_FALSE(gates::all_met(results));
+        return std::ranges::any_of(results, &gates::ConditionResult::blames_change);
+      };
+      CHECK_FALSE(is_blamed_after_reconnect_of(0));
+      CHECK(is_blamed_after_reconnect_of(1));
+    }
+  }
+
   TEST_CASE("a server is not drained if the others lack capacity for its clients") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two", "three"}; });

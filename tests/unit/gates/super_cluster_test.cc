@@ -96,6 +96,19 @@ TEST_SUITE("gates: super-cluster") {
     CHECK(fixture.is_met("other-nodes-healthy"));  // restarting D itself may repair it
   }
 
+  TEST_CASE("a missing gateway is blamed on the change only if the other servers have theirs") {
+    SuperCluster fixture;
+    fixture.step.node = "D";
+    const auto is_blamed = [&] {
+      return std::ranges::any_of(fixture.evaluate("gateways-connected"),
+                                 &gates::ConditionResult::blames_change);
+    };
+    fixture.now.nodes["D"].gatewayz->outbound.clear();
+    CHECK(is_blamed());
+    fixture.now.nodes["E"].gatewayz->outbound.clear();
+    CHECK_FALSE(is_blamed());
+  }
+
   TEST_CASE("a gateway to a cluster outside the plan is expected while another server has one") {
     SuperCluster fixture;
     fixture.before["A"].gateways.insert("NORTH");
