@@ -170,11 +170,13 @@ void FlowWatch::update_outages(const Snapshot& now) {
   outages_.is_ongoing = false;
   for (const auto& [node, sample] : now.nodes) {
     const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
-    if (!is_healthy && !last_healthy_.contains(node) &&
-        (indispensable_.contains(node) || has_missing_stream(node)) &&
+    // The server may have got its stream only after its last healthy sample.
+    if (!is_healthy && (indispensable_.contains(node) || has_missing_stream(node)) &&
         diagnose(now, node).is_out_of_service()) {
-      last_healthy_[node] = {{}, sample.taken, true, outages_.unobserved};
-      outages_.began_earlier = true;
+      const auto [at, is_first] = last_healthy_.try_emplace(
+          node, HealthySample{{}, sample.taken, true, outages_.unobserved});
+      at->second.is_indispensable = true;
+      outages_.began_earlier |= is_first;
     }
     if (const auto at = last_healthy_.find(node);
         at != last_healthy_.end() && at->second.is_indispensable) {
@@ -327,6 +329,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       note_silence(at->second, time);
     }
     const bool is_deleted = server && server->jetstream && server->healthz && server->healthz->ok();
+    if (is_deleted) hosts_before_.erase(at->first);
     at = is_deleted ? flows_.erase(at) : std::next(at);
   }
   update_delays(now);

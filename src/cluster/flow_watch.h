@@ -85,7 +85,7 @@ class FlowWatch {
   void begin_step(const std::string& id);
   void end_step(base::Time time);
 
-  // Takes note of the streams that no server reports if their only one is down from the start.
+  // Takes note of the streams with one replica, which no server reports while theirs is down.
   void remember_streams(const Baseline& before);
 
   // Processes a snapshot; call it after every poll. Returns a message for each stall that began or
