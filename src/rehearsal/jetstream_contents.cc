@@ -46,6 +46,16 @@ void add_consumers(StreamModel& stream, const Json& details) {
   }
 }
 
+Json with_placement(const Json& stream) {
+  auto config = stream["config"];
+  const auto& cluster = stream["cluster"]["name"].text();
+  if (cluster.empty()) return config;
+  auto placement = config["placement"].is_object() ? config["placement"] : Json::object();
+  placement.set("cluster", cluster);
+  config.set("placement", placement);
+  return config;
+}
+
 }  // namespace
 
 Json StreamModel::to_json() const {
@@ -79,7 +89,7 @@ std::vector<StreamModel> merge_streams(const std::vector<JetStreamPage>& pages) 
         if (is_new || leads) {
           stream.nodes = page.nodes;
           stream.account = id;
-          stream.config = detail["config"];
+          stream.config = page.has_gateways ? with_placement(detail) : detail["config"];
           stream.messages = read_unsigned(detail["state"]["messages"]);
           stream.bytes = read_unsigned(detail["state"]["bytes"]);
         }
@@ -116,7 +126,8 @@ Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
       const auto accounts = static_cast<std::int64_t>((*answer)["account_details"].items().size());
       pages.push_back({.server_name = sample.varz->server_name,
                        .nodes = domain_members(sample, now),
-                       .jsz = *std::move(answer)});
+                       .jsz = *std::move(answer),
+                       .has_gateways = cluster::has_gateways(sample)});
       if (accounts < kAccountsAPage) break;
     }
   }

@@ -44,10 +44,12 @@ struct JetStreamPage {
   std::string server_name;
   std::vector<std::string> nodes;  // all nodes in the server's JetStream domain
   base::Json jsz;
+  bool has_gateways = false;
 };
 
 // Merges /jsz responses into one entry per stream, using the state reported by the stream leader.
-// No I/O.
+// In a supercluster, each stream's placement names the cluster that it is in, because a server would
+// otherwise create the copy in its own. No I/O.
 std::vector<StreamModel> merge_streams(const std::vector<JetStreamPage>& pages);
 
 }  // namespace rehearsal

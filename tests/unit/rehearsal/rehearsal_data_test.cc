@@ -210,4 +210,15 @@ TEST_CASE("a stream is described by its leader, with the consumers of all server
   CHECK(rehearsal::StreamModel::from_json(streams.front().to_json()) == streams.front());
 }
 
+TEST_CASE("a stream of a supercluster keeps its cluster and its placement tags") {
+  const auto placement = [](bool has_gateways) {
+    const auto jsz =
+        json(R"({"account_details":[{"id":"APP","stream_detail":[{"name":"ORDERS",)"
+             R"("cluster":{"name":"east"},"config":{"placement":{"tags":["ssd"]}}}]}]})");
+    return rehearsal::merge_streams({{"A", {"A"}, jsz, has_gateways}}).at(0).config["placement"];
+  };
+  CHECK(placement(true) == json(R"({"tags":["ssd"],"cluster":"east"})"));
+  CHECK(placement(false) == json(R"({"tags":["ssd"]})"));
+}
+
 TEST_SUITE_END();
