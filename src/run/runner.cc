@@ -539,7 +539,8 @@ std::vector<std::string> Runner::clean_up(const Outcome& outcome) {
     return left;
   const auto now = run_.context.poller.fetch(cluster::Freshness::health(temp->node.name));
   const auto* sample = now.find(temp->node.name);
-  const bool responds = sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name;
+  const bool responds =
+      sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name;
   if (responds || (state().has_temp_node() && (sample == nullptr || !sample->refused))) {
     left.push_back(
         fmt::format("The temporary node {} {}. Remove it with: {}",
@@ -621,7 +622,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
   ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
   const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
   ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
-      std::ranges::any_of(faults, blocks) || std::ranges::any_of(problems, blocks);
+                                 std::ranges::any_of(faults, blocks) ||
+                                 std::ranges::any_of(problems, blocks);
   const auto outages = run_.context.flows->outages();
   add_outages(ending, outages);
 

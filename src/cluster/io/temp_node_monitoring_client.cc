@@ -18,7 +18,10 @@ base::Result<base::Json> TempNodeMonitoringClient::request(MonitoringEndpoint en
   if (!uses_account_) {
     auto response = over_http_.request(endpoint, options, timeout);
     const bool is_closed = !response && response.error().code == base::ErrorCode::refused;
-    if (!is_closed || !net::dial(client_address_, timeout)) return response;
+    if (!is_closed) return response;
+    // Only a closed client port shows that the node is not running.
+    if (auto dialed = net::dial(client_address_, timeout); !dialed)
+      return std::move(dialed).error();
   }
   auto response = over_account_.request(endpoint, options, timeout);
   uses_account_ = static_cast<bool>(response);
