@@ -180,12 +180,18 @@ void FlowWatch::update_outages(const Snapshot& now) {
     }
     if (const auto at = last_healthy_.find(node);
         at != last_healthy_.end() && at->second.is_indispensable) {
-      const auto& last = at->second;
+      auto& last = at->second;
+      const auto gap = sample.taken - last.taken - (outages_.unobserved - last.unobserved);
       const bool is_offline = !is_healthy && diagnose(now, node).is_out_of_service();
       outages_.is_ongoing |= is_offline;
       if (is_offline || (is_healthy && last.server_id != sample.varz->server_id))
-        outages_.longest = std::max<base::nanoseconds>(
-            outages_.longest, sample.taken - last.taken - (outages_.unobserved - last.unobserved));
+        outages_.longest = std::max<base::nanoseconds>(outages_.longest, gap);
+      last.has_been_silent |= !sample.varz;
+      if (last.has_been_silent && is_healthy && last.server_id == sample.varz->server_id &&
+          gap > std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_silence)) {
+        outages_.longest_silence = gap;
+        outages_.silent_server = node;
+      }
     }
     if (is_healthy)
       last_healthy_[node] = {

@@ -74,6 +74,10 @@ struct Outages {
   base::nanoseconds longest_leaderless{};
   std::string leaderless_stream = {};
   base::nanoseconds unobserved{};  // total time in which no server responded to natsctl
+  // The longest time for which only a server with R1 or R2 streams did not respond, and then went
+  // on running. It may have been frozen, or merely out of natsctl's reach.
+  base::nanoseconds longest_silence{};
+  std::string silent_server = {};
 };
 
 // Tracks the progress of streams and durable consumers across snapshots, and reports those that
@@ -137,6 +141,7 @@ class FlowWatch {
     base::Time taken{};
     bool is_indispensable = false;   // a group has no quorum without the server
     base::nanoseconds unobserved{};  // up to then
+    bool has_been_silent = false;    // since then
   };
 
   void update_unobserved(const Snapshot& now, base::Time time);

@@ -55,7 +55,8 @@ void check_pool(ConditionResults& results,
   if (connected == 0 || connected >= expected) return;
   results.not_met(from.node,
                   fmt::format("{} of {} route connections to {}", connected, expected, peer),
-                  "the whole pool");
+                  "the whole pool",
+                  "if the network is fine, restart one of these servers to refill the pool");
 }
 
 std::vector<ConditionResult> route_pools_complete(const GateContext& context) {

@@ -4,6 +4,7 @@
 #include "actions/clients/reconnects.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "canary/analysis.h"
 #include "clients/expected_clients.h"
 #include "cluster/data_loss.h"
@@ -237,7 +238,8 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
   // The summary goes on to state the outage.
   if (const auto& outages = evidence.outages;
-      outages.longest + outages.longest_leaderless + outages.unobserved > base::nanoseconds())
+      outages.longest + outages.longest_leaderless + outages.unobserved + outages.longest_silence >
+      base::nanoseconds())
     return {"All servers are responding now, and no stream is stalled."};
   return {"No application impact seen: all servers are responding and no stream is stalled."};
 }
@@ -254,6 +256,16 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   for (auto& line :
        is_slow ? describe_slow_start(evidence) : describe_other_impact(state, evidence))
     lines.push_back(std::move(line));
+  if (const auto& outages = evidence.outages; !outages.silent_server.empty())
+    lines.push_back(fmt::format(
+        "{} did not respond for up to {}, so its R1 and R2 streams may have been offline.",
+        outages.silent_server,
+        base::format_duration(std::chrono::ceil<std::chrono::seconds>(outages.longest_silence))));
+  if (evidence.reason == Reason::step_failed && state.failed && !keeps_release(state.steps) &&
+      state.failure.progress == Progress::start_failed &&
+      state.failure.response == Response::revert)
+    lines.emplace_back(
+        "Resuming starts the same binary or image. To change it, abort the run first.");
   return lines;
 }
 

@@ -20,6 +20,8 @@ class Recorder {
     return {};
   }
 
+  const std::vector<Event>& events() const { return journal_.events(); }
+
   // Reserves enough disk space for the journal entries needed to update one node, in case the disk
   // fills up.
   base::Result<void> reserve() { return journal_.reserve(); }

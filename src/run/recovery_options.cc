@@ -76,7 +76,7 @@ std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
   std::erase_if(commands, [&](const auto& command) {
     // The command that repeats a reload is offered separately.
     return state.phase == Phase::running ||
-           (state.steps.operation == playbook::OperationKind::reload &&
+           (playbook::operation_of(state.steps).applies_config_edits &&
             command == cluster::reload_command()) ||
            (state.phase != Phase::finished && !base::contains(command.arguments, "--only"));
   });

@@ -16,6 +16,7 @@
 #include "cluster/damage.h"
 #include "cluster/data_loss.h"
 #include "cluster/io/compare_streams.h"
+#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "platform/fact_cache.h"
@@ -158,6 +159,18 @@ std::vector<cluster::Diagnosis> find_lasting_problems(const Execution& run,
   return problems;
 }
 
+// A replica that is cut off from its leader looks damaged, but needs neither a repair nor an
+// acceptance. A resumed run compares the replicas again.
+void drop_symptoms(std::vector<std::string>& risks,
+                   const std::vector<cluster::Diagnosis>& problems) {
+  if (std::ranges::count(problems, cluster::Health::no_route, &cluster::Diagnosis::health) == 0)
+    return;
+  std::erase_if(risks, [](const auto& risk) {
+    const auto id = findings::id_of(risk);
+    return id == cluster::kStreamDamaged.id || id == cluster::kStreamUnhealthy.id;
+  });
+}
+
 findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
   findings::Findings found;
   for (const auto& consumer : flows.consumers_in_doubt())
@@ -166,7 +179,10 @@ findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
   return found;
 }
 
-void add_outages(Ending& ending, const cluster::Outages& outages) {
+// Includes what the run had measured before it paused.
+void add_outages(Ending& ending,
+                 const cluster::Outages& outages,
+                 const std::vector<Event>& events) {
   using std::chrono::ceil;
   ending.longest_outage = ceil<base::milliseconds>(outages.longest);
   ending.is_outage_ongoing = outages.is_ongoing;
@@ -174,6 +190,16 @@ void add_outages(Ending& ending, const cluster::Outages& outages) {
   ending.longest_leaderless = ceil<base::milliseconds>(outages.longest_leaderless);
   ending.leaderless_stream = outages.leaderless_stream;
   ending.unobserved = ceil<base::milliseconds>(outages.unobserved);
+
+  const auto paused = std::find_if(events.rbegin(), events.rend(), std::mem_fn(&Event::ending));
+  if (paused == events.rend()) return;
+  const auto& earlier = *paused->ending();
+  ending.longest_outage = std::max(ending.longest_outage, earlier.longest_outage);
+  ending.outage_began_earlier |= earlier.outage_began_earlier || earlier.is_outage_ongoing;
+  ending.unobserved += earlier.unobserved;
+  if (earlier.longest_leaderless <= ending.longest_leaderless) return;
+  ending.longest_leaderless = earlier.longest_leaderless;
+  ending.leaderless_stream = earlier.leaderless_stream;
 }
 
 }  // namespace
@@ -614,18 +640,19 @@ Result<Outcome> Runner::end(Outcome outcome) {
     outcome = Outcome::paused(Reason::step_failed, no_crash.failure().error.what)
                   .after(no_crash.failure());
 
+  const auto problems =
+      can_diagnose ? find_lasting_problems(run_, now) : std::vector<cluster::Diagnosis>();
+  drop_symptoms(outcome.risks, problems);
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, faults, ending);
-  const auto problems =
-      can_diagnose ? find_lasting_problems(run_, now) : std::vector<cluster::Diagnosis>();
   ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
   const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
   ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
                                  std::ranges::any_of(faults, blocks) ||
                                  std::ranges::any_of(problems, blocks);
   const auto outages = run_.context.flows->outages();
-  add_outages(ending, outages);
+  add_outages(ending, outages, run_.recorder.events());
 
   const auto doubts = find_skipped_messages(*run_.context.flows);
   if (!doubts.empty() && outcome.is_recorded)

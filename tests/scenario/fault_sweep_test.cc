@@ -142,7 +142,12 @@ class Trial {
   // Does what natsctl has suggested, and removes the fault first if that is the condition.
   void follow(const Suggestion& suggestion) {
     const auto& command = suggestion.command;
-    if (suggestion.has_condition()) play(server_ + " recovers\nwait 1m");
+    // natsctl offers a rollback because the change may cause the crashes. A simulated crash loop
+    // depends only on the version, so the rollback of a reload could never end it.
+    const bool outlasts_rollback = job_.command != kUpgrade.command &&
+                                   command.starts_with("natsctl rollback") &&
+                                   !scenario_.world().hosts.at(server_).crashing_version.empty();
+    if (suggestion.has_condition() || outlasts_rollback) play(server_ + " recovers\nwait 1m");
     play("answer y\n$ " + command + "\nexpect exit 0");
     const auto names = [&](const char* leftover) {
       return !suggestion.has_condition() && last().output.find(leftover) != std::string::npos;

@@ -102,6 +102,25 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.outages().longest == 0s);
   }
 
+  TEST_CASE_FIXTURE(Flowing, "a silent server is reported only if a stream needs it") {
+    stream().replicas = 1;
+    stream().copies = {"A"};
+    pass(2);
+    const auto freeze = [&](const char* node, int seconds) {
+      servers.change(node, [](auto& server) { server.hangs = true; });
+      pass(seconds);
+      servers.change(node, [](auto& server) { server.hangs = false; });
+      pass(1);
+    };
+    freeze("B", 20);
+    freeze("A", 3);
+    CHECK(watch.outages().silent_server.empty());
+    freeze("A", 20);
+    CHECK(watch.outages().silent_server == "A");
+    CHECK(watch.outages().longest_silence == 21s);
+    CHECK(watch.outages().longest == 0s);
+  }
+
   TEST_CASE_FIXTURE(Flowing, "a stream without a leader is an outage only beyond an election") {
     const auto lose_leader_for = [&](int seconds) {
       stream().leader = "";
