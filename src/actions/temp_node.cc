@@ -150,16 +150,21 @@ StepResult start_temp_node(Context& context) {
   }
 
   auto* executor = TRY(executor_of(context, node.name));
-  const auto configs = config::read_server_configs(context.plan);
+  const auto now = context.poller.fetch(cluster::Freshness::health());
+  const auto version = TRY(release::stage_temp_node(context.plan, now, context.executors));
+  // The config depends on the version, which is a member's if the target release is not at hand.
+  auto plan = context.plan;
+  plan.temp_node->node.release.emplace().version = version;
+
+  const auto configs = config::read_server_configs(plan);
   const bool is_access_only = playbook::is_access_only(context.step);
   const bool gives_access =
-      is_access_only || config::can_share_temp_node(context.plan, configs, &context.poller);
-  const auto config = TRY(
-      is_access_only ? config::write_access_config(context.plan, configs)
-                     : config::write_temp_config(context.plan, configs, nullptr, &context.poller));
+      is_access_only || config::can_share_temp_node(plan, configs, &context.poller);
+  const auto config =
+      TRY(is_access_only ? config::write_access_config(plan, configs)
+                         : config::write_temp_config(plan, configs, nullptr, &context.poller));
 
-  const auto now = context.poller.fetch(cluster::Freshness::health());
-  TRY(executor->activate(TRY(release::stage_temp_node(context.plan, now, context.executors))));
+  TRY(executor->activate(version));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));

@@ -124,7 +124,9 @@ const std::vector<Check>& check_table() {
       {check_new_addresses, live_cluster, {before_run}},
       {check_binary, live_cluster, {before_run, before_path}},
       {check_staging, live_cluster, {before_run, before_path}},
-      {check_temp_node, live_cluster, {before_run, before_repair, before_replacement}},
+      {check_temp_node,
+       live_cluster,
+       {before_run, before_reload, before_repair, before_replacement}},
   };
   return table;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/host_checks.h"
 #include "checks/port_in_use.h"
+#include "cluster/temp_node_access.h"
 #include "config/temp_node_config.h"
 #include "net/dialer.h"
 #include "net/reachability.h"
@@ -16,6 +17,26 @@
 namespace checks {
 
 namespace {
+
+const findings::Kind kTempNodeRunning(
+    {.id = "temp-node-running",
+     .severity = findings::Severity::error,
+     .why = "Clients could still connect there with the old users, permissions and certificates.",
+     .explanation = "The temporary node runs with a copy of a member's config, which a reload does "
+                    "not update. The other servers advertise the node to their clients, so a "
+                    "removed user would keep its access. A node that was added with --access-only "
+                    "has none of your users, and does not prevent a reload."});
+
+findings::Findings check_temp_node_before_reload(const Input& input) {
+  const auto& temp = input.plan.temp_node;
+  const auto* sample = temp ? input.now.find(temp->node.name) : nullptr;
+  if (!playbook::operation_of(input.steps).applies_config_edits || sample == nullptr ||
+      !sample->varz || cluster::is_access_only(*sample))
+    return {};
+  return {kTempNodeRunning.at(temp->node.name,
+                              "The temporary node is running, and would keep its old config.",
+                              "Remove it with natsctl remove-temp-node, and then reload.")};
+}
 
 findings::Findings check_temp_host(const plan::Node& node, platform::Executor& executor) {
   const auto facts = executor.facts();
@@ -64,6 +85,10 @@ findings::Findings check_temp_certificates(const Input& input, const std::string
 }  // namespace
 
 findings::Findings check_temp_node(const Input& input) {
+  if (auto found = check_temp_node_before_reload(input);
+      !found.empty() || input.phase == CheckPhase::before_reload)
+    return found;
+
   const auto& temp = input.plan.temp_node;
   const auto added = std::ranges::find_if(
       input.steps.list, [](const playbook::Step& step) { return step.type().adds_temp_node(); });

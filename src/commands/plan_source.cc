@@ -11,6 +11,7 @@
 #include "cluster/offline_peers.h"
 #include "commands/acceptance.h"
 #include "commands/operations/operation.h"
+#include "config/temp_node_addresses.h"
 #include "discover/discover_cluster.h"
 #include "nats/url.h"
 #include "plan/codec.h"
@@ -528,6 +529,10 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     output::print_error("--image: none of these servers runs in a container; use --to or --binary");
     return {.exit_code = run::kUsageError};
   }
+
+  if (const auto& temp = loaded.plan->temp_node;
+      is_file && files == NamedFiles::checked && temp && temp->node.line == 0)
+    config::settle_temp_addresses(*loaded.plan);
 
   if (auto streams = source.keep_online; !streams.empty()) {
     if (streams == std::vector<std::string>{"all"}) streams = {"*"};

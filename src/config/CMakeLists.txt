@@ -1,1 +1,1 @@
-module(config DEPENDS base nats findings rules plan playbook net platform cluster ${LIBRARY_sodium} OpenSSL::Crypto)
+module(config DEPENDS base nats findings rules plan playbook net platform cluster release ${LIBRARY_sodium} OpenSSL::Crypto)

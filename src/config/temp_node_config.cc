@@ -6,12 +6,14 @@
 #include "config/access.h"
 #include "config/config_editor.h"
 #include "config/key_paths.h"
+#include "config/temp_node_addresses.h"
 #include "nats/nkey.h"
 #include "nats/protocol.h"
 #include "net/certificate_authority.h"
 #include "net/dialer.h"
 #include "platform/platform.h"
 #include "platform/temp_node_neighbor.h"
+#include "release/complete_releases.h"
 #include "rules/changes.h"
 
 #include <algorithm>
@@ -27,7 +29,6 @@ using base::Result;
 
 namespace {
 
-constexpr int kAnyPort = -1;
 constexpr const char* kAnonymousUser = "natsctl-anonymous";
 
 const findings::Kind kTempNodeFiles(
@@ -107,29 +108,12 @@ void preload_from_directory(ServerConfig& config, const plan::Node& member) {
   }
 }
 
-void set_addresses(ServerConfig& config, const plan::Node& node) {
-  // If its address is assigned at startup, the node binds all interfaces and advertises its name.
-  const bool is_ephemeral = platform::traits_of(node.executor).has_ephemeral_address;
-  const auto local = [&](const plan::Address& address) {
-    return nats::HostPort{is_ephemeral ? nats::kDefaultHost : address.host, address.port};
-  };
-  ConfigEditor editor(config);
-  editor.listen_on(Listener::clients, local(node.client));
-  editor.listen_on(Listener::cluster, local(node.route));
-  if (config.has(Listener::gateway))
-    editor.listen_on(Listener::gateway, {local(node.route).host, kAnyPort});
-  if (node.monitor && node.monitor_tls) editor.monitor_with_tls_on(local(node.monitor));
-  if (node.monitor && !node.monitor_tls) editor.monitor_on(local(node.monitor));
-  if (!is_ephemeral) return;
-  editor.advertise(Listener::clients, {node.client.host, node.client.port});
-  editor.advertise(Listener::cluster, {node.route.host, node.route.port});
-}
-
 Result<ServerConfig> derive_from_member(const plan::Plan& plan, const ServerConfigs& configs) {
   if (!plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
   const auto& node = plan.temp_node->node;
   const auto& cluster = plan.cluster_of(node.name);
-  auto config = TRY(configs.at(copied_member(plan).name));
+  const auto member = TRY(configs.at(copied_member(plan).name));
+  auto config = member;
   preload_from_directory(config, copied_member(plan));
 
   ConfigEditor editor(config);
@@ -139,7 +123,7 @@ Result<ServerConfig> derive_from_member(const plan::Plan& plan, const ServerConf
   editor.remove_jetstream();
   for (const auto listener : {Listener::leafnodes, Listener::websocket, Listener::mqtt})
     editor.remove(listener);
-  set_addresses(config, node);
+  TRY(set_temp_listeners(config, member, plan));
   if (!cluster.empty() && config.cluster_name().empty()) editor.set_cluster_name(cluster);
   editor.set_routes(routes_of_temp_node(config, routes_to(plan, cluster)));
   editor.set_account_directory(accounts_directory(node).string());
@@ -225,6 +209,19 @@ bool has_client_with_credentials(const plan::Plan& plan, const cluster::Poller& 
   });
 }
 
+// Returns whether the config requires credentials, but would admit anonymous clients on the
+// temporary node's version if it also had a system account.
+bool opens_with_system_account(const ServerConfig& config, const plan::Plan& plan) {
+  const auto is_of_applications = [&](const std::string& account) {
+    return is_application_account(account, config.system_account());
+  };
+  if (is_open(config) || config.has_no_auth_user() ||
+      std::ranges::any_of(config.accounts(), is_of_applications))
+    return false;
+  const auto release = release::release_of_temp(plan);
+  return !release || !rules::kClosesGlobalAccount.is_in(release->version);
+}
+
 }  // namespace
 
 bool can_share_temp_node(const plan::Plan& plan,
@@ -233,14 +230,9 @@ bool can_share_temp_node(const plan::Plan& plan,
   const auto model = plan.temp_node ? configs.find(copied_member(plan).name) : configs.end();
   if (model == configs.end() || !model->second) return false;
   const auto& config = *model->second;
-  const auto is_of_applications = [&](const std::string& account) {
-    return is_application_account(account, config.system_account());
-  };
-  const bool would_open = !is_open(config) && !config.has_no_auth_user() &&
-                          std::ranges::none_of(config.accounts(), is_of_applications) &&
-                          !rules::kClosesGlobalAccount.is_in(plan.release.version);
   return !config.is_operator_mode() && !config.has_token() && !config.tls(Listener::clients) &&
-         !would_open && !(poller && is_open(config) && has_client_with_credentials(plan, *poller));
+         !opens_with_system_account(config, plan) &&
+         !(poller && is_open(config) && has_client_with_credentials(plan, *poller));
 }
 
 void add_natsctl_users(ServerConfig& config, const std::string& password) {
@@ -272,6 +264,14 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
                              base::join(differences, ", ")));
   }
   TRY(findings::refusal(confined, plan.policy.accept));
+
+  if (!plan.temp_node->binary.empty() && rules::kClosesGlobalAccount.is_in(plan.release.version) &&
+      !config.accounts().empty() && opens_with_system_account(config, plan)) {
+    TRY(release::release_of_temp(plan));
+    return Error(ErrorCode::refused,
+                 "with these accounts, a server before 2.10.2 admits clients without credentials; "
+                 "remove temp_node.binary, or point it at a newer version");
+  }
 
   if (can_share_temp_node(plan, configs, poller)) {
     add_natsctl_users(config, new_password());

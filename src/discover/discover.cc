@@ -250,12 +250,16 @@ class Discovery {
   }
 
   // Returns an address for the temporary node: the host of the member it copies, and a free port.
-  plan::Address temp_address(const plan::Address& model) const {
+  // `bound` is the host of the member's listener, if it is known.
+  plan::Address temp_address(const plan::Address& model, const std::string& bound = {}) const {
     const auto& place = servers_[model_]->installation;
     const bool is_containers_own = !place.address.empty() && model.host == place.address;
-    const auto host = is_containers_own && !place.gateway.empty()
-                          ? place.gateway
-                          : peer_reachable_host(model.host, *servers_[model_]);
+    auto host = model.host;
+    if (is_containers_own && !place.gateway.empty()) {
+      host = place.gateway;
+    } else if (host != bound) {
+      host = peer_reachable_host(host, *servers_[model_]);
+    }
     int port = model.port + kTempPortOffset;
     while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
       ++port;
@@ -299,9 +303,10 @@ class Discovery {
     executor = plan::process_on_host_of(model.executor);
     executor.dir = servers_[model_]->installation.executor.dir;
     temp.node.executor.dir = state_directory_for(temp.node);
-    temp.node.client = temp_address(model.client);
+    const auto& varz = servers_[model_]->varz;
+    temp.node.client = temp_address(model.client, varz.host);
     temp.node.route = temp_address(model.route);
-    if (model.monitor) temp.node.monitor = temp_address(model.monitor);
+    if (model.monitor) temp.node.monitor = temp_address(model.monitor, varz.http_host);
 
     result_.comments["temp_node"] =
         "A temporary server that clients can reconnect to during the upgrade.\nIts ports must be "

@@ -408,8 +408,9 @@ const MapSchema<TempNode>& temp_node_map() {
             "Pod in the same namespace";
       if (row.name == "monitor")
         row.description =
-            "Monitoring address, used if the temporary node serves clients. TLS and loopback "
-            "binding are inherited from the `copy_from` node; default: the client port + 4000, or "
+            "Monitoring address, used if the temporary node serves clients. TLS is inherited from "
+            "the `copy_from` node, and so is the interface unless you set a host; default: the "
+            "client port + 4000, or "
             "none if that node has no monitoring port";
       result.push_back(std::move(row));
     }

@@ -103,9 +103,17 @@ void complete_monitoring(Node& temp, const Node& model) {
   if (!temp.monitor && temp.client && model.monitor)
     temp.monitor.port = (temp.client.port + kMonitorPortOffset - 1) % 65535 + 1;
   if (!temp.monitor || !temp.monitor.host.empty()) return;
-  const bool needs_loopback =
-      model.monitor.is_loopback() && !temp.client.is_loopback() && !temp.executor.is_pod();
-  temp.monitor.host = needs_loopback ? model.monitor.host : temp.client.host;
+  const bool is_next_to_clients = model.monitor && model.monitor.host == model.client.host;
+  const bool shares_host = temp.executor.host == model.executor.host &&
+                           !model.executor.runs_image() && temp.client.host == model.client.host;
+  if (temp.executor.is_pod() || temp.client.is_loopback() ||
+      (is_next_to_clients && !model.monitor.is_loopback())) {
+    temp.monitor.host = temp.client.host;
+  } else if (model.monitor && (shares_host || model.monitor.is_loopback())) {
+    temp.monitor.host = model.monitor.host;
+  } else {
+    temp.monitor.host = "127.0.0.1";
+  }
 }
 
 // Gives the temporary node the place that discovery chose, where the ports are free or the node is

@@ -18,8 +18,8 @@ bool is_port_in_plan(const Plan& plan, int port) {
          (plan.temp_node && uses_it(plan.temp_node->node));
 }
 
-// Places the temporary node on the host of `model`. Uses the route host, which the other servers
-// can reach, because the client host may be a load balancer.
+// Places the temporary node on the host of `model`, with each port at the address of the same
+// listener. config::settle_temp_addresses() corrects those that the member does not bind.
 void place_process(const Plan& plan, Node& temp, const Node& model) {
   temp.executor = process_on_host_of(model.executor);
   temp.executor.dir = model.executor.dir.parent_path() / temp.name;
@@ -27,7 +27,7 @@ void place_process(const Plan& plan, Node& temp, const Node& model) {
     int port = address.port + kTempPortOffset;
     while (is_port_in_plan(plan, port))
       ++port;
-    return Address{address.is_loopback() ? address.host : model.route.host, port};
+    return Address{address.host, port};
   };
   temp.client = next_to(model.client);
   temp.route = next_to(model.route);
@@ -67,6 +67,7 @@ bool place_temp_node(Plan& plan) {
   if (temp.node.name.empty()) temp.node.name = name;
   temp.copy_from = model->name;
   temp.node.monitor_tls = model->monitor_tls;
+  if (!temp.node.monitor) temp.node.line = 0;  // none of its addresses comes from the plan file
 
   if (model->executor.is_pod()) {
     place_pod(temp.node, *model);

@@ -7,6 +7,7 @@
 #include "checks/jetstream_checks.h"
 #include "cluster/offline_peers.h"
 #include "commands/operations/operation.h"
+#include "config/temp_node_addresses.h"
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "output/overview.h"
@@ -37,7 +38,7 @@ base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   plan.nodes.erase(node);
   if (plan.temp_node && plan.temp_node->copy_from == name) {
     plan.temp_node->copy_from = plan.nodes.front().name;
-    plan::place_temp_node(plan);
+    if (plan::place_temp_node(plan)) config::settle_temp_addresses(plan);
   }
   return {};
 }

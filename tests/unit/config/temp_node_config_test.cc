@@ -5,6 +5,7 @@
 #include "cluster/io/poller.h"
 #include "cluster/io/system_account.h"
 #include "config/access.h"
+#include "config/temp_node_addresses.h"
 #include "nats/config_parser.h"
 #include "net/port_check.h"
 #include "plan/plan_reader.h"
@@ -51,6 +52,25 @@ struct Derivation {
     return *nats::parse_config(*text, dir / "C.conf");
   }
 };
+
+// Returns the temporary node's config for a plan file with one member and these keys.
+base::Result<config::ServerConfig> temp_config_beside(const std::string& addresses,
+                                                      const std::string& member,
+                                                      const std::string& temp_node = "use: auto") {
+  const support::TempDir dir;
+  dir.file("a.conf", member);
+  base::Problems problems;
+  auto plan = plan::parse_plan(dir / "plan.yaml",
+                               "apiVersion: natsctl/v1\nkind: ClusterPlan\n"
+                               "release: { version: 2.10.27 }\n"
+                               "nodes: [ { name: A, config: a.conf, " +
+                                   addresses + " } ]\ntemp_node: { " + temp_node + " }\n",
+                               problems);
+  REQUIRE_MESSAGE(plan, base::to_text(problems));
+  if (plan->temp_node->node.line == 0) config::settle_temp_addresses(*plan);
+  const auto text = TRY(config::write_temp_config(*plan, config::read_server_configs(*plan)));
+  return config::ServerConfig(TRY(nats::parse_config(text, "temp.conf")));
+}
 
 const std::string kUsers =
     "authorization { users: [ {user: a, password: \"p w\"}, {user: b, password: x, "
@@ -118,7 +138,7 @@ TEST_SUITE("config: temporary node config") {
 
   TEST_CASE("a temporary Pod listens on any address and advertises its name") {
     Derivation derive;
-    derive.configs(kUsers + "cluster { listen: \"127.0.0.1:6222\", advertise: \"a:6222\" }\n",
+    derive.configs(kUsers + "cluster { listen: \"0.0.0.0:6222\", advertise: \"a:6222\" }\n",
                    kUsers);
     auto& node = derive.plan.temp_node->node;
     node.executor.type = "kubernetes";
@@ -130,6 +150,72 @@ TEST_SUITE("config: temporary node config") {
     CHECK(config.find("http")->as_text() == "0.0.0.0:8444");
     CHECK(config.find("cluster")->find("listen")->as_text() == "0.0.0.0:6444");
     CHECK(config.find("cluster")->find("advertise")->as_text() == "natsctl-c.shop:6444");
+  }
+
+  TEST_CASE("a temporary Pod keeps a port on the loopback if the member does") {
+    Derivation derive;
+    derive.configs("http: localhost:8222", "");
+    auto& node = derive.plan.temp_node->node;
+    node.executor.type = "kubernetes";
+    node.client.host = node.route.host = node.monitor.host = "natsctl-c.shop";
+    const auto config = derive.made();
+    CHECK(config.find("listen")->as_text() == "0.0.0.0:4444");
+    CHECK(config.find("http")->as_text() == "localhost:8444");
+  }
+
+  TEST_CASE("no listener binds more widely than the member's, unless the plan sets its address") {
+    using config::Listener;
+    const std::string addresses =
+        "client: '10.0.0.1:4222', route: '192.0.2.1:6222', monitor: '10.9.0.1:8222'";
+    const std::string member =
+        "listen: 10.0.0.1:4222, http: 10.9.0.1:8222, cluster { listen: 192.0.2.1:6222 }\n"
+        "gateway { name: demo, listen: 10.7.0.1:7222 }";
+    const auto placed = temp_config_beside(addresses, member);
+    REQUIRE(placed);
+    CHECK(placed->address(Listener::clients).text() == "10.0.0.1:4322");
+    CHECK(placed->address(Listener::cluster).text() == "192.0.2.1:6322");
+    CHECK(placed->tree().find("gateway")->find("listen")->as_text() == "10.7.0.1:-1");
+    CHECK(placed->http_address().text() == "10.9.0.1:8322");
+
+    // On all interfaces, the addresses in the plan may be those of a NAT gateway.
+    const auto wildcard = temp_config_beside(addresses, "http_port: 8222");
+    REQUIRE(wildcard);
+    CHECK(wildcard->address(Listener::clients).host == "192.0.2.1");
+    CHECK(wildcard->http_address().host == "192.0.2.1");
+
+    const auto chosen =
+        temp_config_beside(addresses, member, "client: '10.0.0.1:4444', route: 6444");
+    REQUIRE(chosen);
+    CHECK(chosen->http_address().text() == "10.9.0.1:8444");
+    const auto apart =
+        temp_config_beside(addresses, member, "client: '10.0.0.9:4444', route: 6444");
+    REQUIRE(apart);
+    CHECK(apart->address(Listener::clients).text() == "10.0.0.9:4444");
+    CHECK(apart->http_address().text() == "127.0.0.1:8444");
+
+    const std::string proxied = "client: '10.0.0.1:4222', route: 6222, monitor: 80";
+    CHECK_FALSE(temp_config_beside(proxied, "http: 127.0.0.1:8222"));
+    CHECK(temp_config_beside(proxied, "http: 127.0.0.1:8222", "monitor: '10.0.0.1:8444'"));
+  }
+
+  TEST_CASE("an old temp_node.binary gets no config with which it would admit anonymous clients") {
+    Derivation derive;
+    derive.plan.release.version = "2.10.27";
+    auto& binary = derive.plan.temp_node->binary;
+    const auto write = [&] {
+      return config::write_temp_config(derive.plan, config::read_server_configs(derive.plan));
+    };
+    derive.configs(kUsers, kUsers);
+    CHECK(derive.made().find("accounts") != nullptr);
+    binary = support::Release::real("2.9").binary;
+    CHECK(derive.made().find("accounts") == nullptr);
+
+    const auto with_system =
+        kUsers + "accounts { SYS { users: [ { user: s, password: s } ] } }, system_account: SYS";
+    derive.configs(with_system, with_system);
+    CHECK_FALSE(write());
+    binary = support::Release::real("2.10").binary;
+    CHECK(write());
   }
 
   TEST_CASE("a temporary node with different privileges than the member gets only safe keys") {

@@ -178,6 +178,17 @@ TEST_SUITE("discover: discover") {
     CHECK(plan.temp_node->node.client.host == "10.0.0.1");
   }
 
+  TEST_CASE("the temporary node stays on the ssh address if the member binds only that") {
+    auto a = server("a", 0);
+    a.installation.executor = {.type = "ssh", .host = "10.0.0.1"};
+    a.installation.host = a.varz.host = a.varz.http_host = a.monitor.host = "10.0.0.1";
+    a.peer_address = "192.0.2.1";
+    const auto temp = discover::discover({a}, to()).plan.temp_node->node;
+    CHECK(temp.client.host == "10.0.0.1");
+    CHECK(temp.monitor.host == "10.0.0.1");
+    CHECK(temp.route.host == "192.0.2.1");
+  }
+
   TEST_CASE("a name that each host resolves to itself is replaced by the bound address") {
     std::vector servers = {server("a", 0), server("b", 0)};
     for (auto& one : servers) {
