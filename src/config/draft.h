@@ -23,6 +23,13 @@ struct SuppliedFile {
 
 using SuppliedFiles = std::map<plan::fs::path, SuppliedFile>;  // by path on the host
 
+// Reads the files of a --config option. A single file replaces the node's config, and the files in a
+// directory are placed relative to the config's directory. Follows symlinks.
+base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path);
+
+// Extracts the JWT from the lines that nsc writes around it. Returns an empty string if there is none.
+std::string extract_jwt(const std::string& text);
+
 // Returns whether `directory` is a draft: a private directory holding the working copies for
 // `natsctl reload --edit`. A draft can be used as a playbook::FileSource path. Files with the same
 // name and content on several servers share one copy:

@@ -65,14 +65,6 @@ class ServerProcessContext {
 
 constexpr std::string_view kJwtStart = "eyJ";  // the start of every JWT, in base64
 
-// Extracts the JWT from the lines that nsc writes around it.
-std::string extract_jwt(const std::string& text) {
-  const auto begin = text.find(kJwtStart);
-  return begin == std::string::npos
-             ? ""
-             : text.substr(begin, text.find_first_of(" \r\n", begin) - begin);
-}
-
 base::Error describe_config_error(const base::Error& error, const ServerProcessContext& process) {
   auto what = explain_config_error(error.what);
   if (!process.fetch_error().empty())
@@ -86,8 +78,15 @@ std::string destination_of(const std::string& name) {
   return name.starts_with("rootfs/") ? name.substr(name.find('/')) : name;
 }
 
-// Reads the files at `path`. A single file replaces the node's config. The files in a directory are
-// placed relative to the config's directory.
+}  // namespace
+
+std::string extract_jwt(const std::string& text) {
+  const auto begin = text.find(kJwtStart);
+  return begin == std::string::npos
+             ? ""
+             : text.substr(begin, text.find_first_of(" \r\n", begin) - begin);
+}
+
 base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path) {
   constexpr std::size_t kMaxFiles = 1000;
   const auto mistake = [](std::string what) {
@@ -120,8 +119,6 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
   if (files.empty()) return mistake(from.string() + " contains no files");
   return files;
 }
-
-}  // namespace
 
 // A view of the files on a node's host, overlaid with the new files from a FileSource.
 class NextFiles {

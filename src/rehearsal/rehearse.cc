@@ -9,6 +9,7 @@
 #include "cluster/snapshot_summary.h"
 #include "commands/execute_run.h"
 #include "commands/monitoring_proxy.h"
+#include "config/proposed_config.h"
 #include "findings/not_checked.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -345,12 +346,14 @@ int report_findings(const commands::Settings& settings,
 // Adds the configs of --config to the cluster. Returns the exit code.
 int read_next_configs(const Options& options, Input& input) {
   if (options.config.empty()) return run::kSuccess;
-  const auto path = std::filesystem::absolute(options.config).string();
   for (auto& recorded : input.cluster.nodes) {
     if (!input.plan.is_member(recorded.name)) continue;
     const auto& node = *input.plan.find(recorded.name);
-    auto config = input.session ? config::read_server_config(node, {.path = path})
-                                : config::read_offline_config(node, path, recorded.config);
+    auto config = [&]() -> base::Result<config::ServerConfig> {
+      TRY(config::check_proposed_files(node, options.config));
+      return input.session ? config::read_proposed_config(node, options.config)
+                           : config::read_offline_config(node, options.config, recorded.config);
+    }();
     if (!config)
       return report_start_failure(options, input.plan, std::move(config).error().in("--config"));
     recorded.next_config = *std::move(config);
