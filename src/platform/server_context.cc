@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
 
 #include <fmt/core.h>
 
@@ -217,10 +218,20 @@ std::string manual_user_switch(const ServerContext& context, const std::string& 
   const auto user = context.attribute("user");
   if (user.empty() || user == own_user) return {};
   const auto groups = context.attribute("groups");
-  return base::shell_line({"setpriv",
-                           "--reuid=" + user,
-                           "--regid=" + context.attribute("group"),
-                           groups.empty() ? "--clear-groups" : "--groups=" + groups});
+  std::vector<std::string> words = {"setpriv",
+                                    "--reuid=" + user,
+                                    "--regid=" + context.attribute("group"),
+                                    groups.empty() ? "--clear-groups" : "--groups=" + groups};
+  std::string capabilities;
+  auto mask = std::strtoull(context.attribute("capabilities").c_str(), nullptr, 16);
+  for (int bit = 0; mask != 0; ++bit, mask >>= 1U) {
+    if ((mask & 1U) != 0) capabilities += fmt::format(",+cap_{}", bit);
+  }
+  if (!capabilities.empty() && user != "0")
+    words.insert(words.end(),
+                 {"--inh-caps=-all" + capabilities, "--ambient-caps=-all" + capabilities});
+  if (context.attribute("no-new-privileges") == "1") words.emplace_back("--no-new-privs");
+  return base::shell_line(words);
 }
 
 std::string manual_launch_command(const ServerContext& context, const std::string& own_user) {

@@ -5,6 +5,7 @@
 #include "net/transport.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/script_call.h"
+#include "platform/host/unit_binary.h"
 #include "platform/platform.h"
 
 #include <fmt/core.h>
@@ -20,13 +21,38 @@ class HostRunbook final : public Runbook {
   using Runbook::Runbook;
 
   // The commands follow the same rules as natsctl: root replaces only a binary whose path no other
-  // user controls.
+  // user controls, and neither a process nor a file changes its owner or its capabilities.
   base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) override {
-    if (!has_unit() || spec().program.empty()) return {};
+    const auto refusal = [](const std::string& what) {
+      return base::Error(base::ErrorCode::refused, what);
+    };
+    const auto server = TRY(make_executor(node())->context());
+    if (server.attribute("user").empty())
+      return refusal(
+          "the server is not running, so natsctl cannot tell which OS user the commands must run "
+          "it "
+          "as; start it, and write the runbook again");
+    if (!has_unit()) {
+      const bool has_capabilities =
+          server.attribute("capabilities").find_first_not_of('0') != std::string::npos;
+      if (!has_capabilities || has_other_user() || server.attribute("user") == "0" ||
+          !spec().start.empty())
+        return {};
+      return refusal("the server has capabilities that only root can give it again; use sudo");
+    }
+
+    if (spec().program.empty())
+      return refusal("natsctl cannot tell which binary " + spec().service +
+                     " runs; start the unit, and write the runbook again");
     const auto transport = spec().is_remote() ? net::ssh_transport(spec()) : net::local_transport();
     const auto response = TRY(
         run_host_script(*transport, spec(), {"program", spec().dir.string(), spec().service, ""}));
     as_writer_ = switch_to_writer(response);
+    const auto binary = UnitBinary::read(response);
+    if (binary.loses_attributes && binary.installed_version != release().version)
+      return refusal("a new " + binary.path +
+                     " would lose its group or capabilities, because another user controls its "
+                     "directory; move it to a directory that only root can modify");
     return {};
   }
 
@@ -62,6 +88,11 @@ class HostRunbook final : public Runbook {
     if (release().package.empty()) return replace_binary(shell_word(staged_binary().string()));
     auto lines = install_package(release().package);
     if (spec().is_diverted) lines.push_back(undivert());
+    // dpkg resets the attributes, and may have moved the program.
+    lines.push_back(on_host(fmt::format("[ ! -e {} ] || [ ! -e {} ] || {}",
+                                        previous_binary(),
+                                        program(),
+                                        sudo(copy_attributes(previous_binary(), program())))));
     return lines;
   }
 
@@ -71,7 +102,8 @@ class HostRunbook final : public Runbook {
     if (has_binary_of_package && release().package.empty()) return {undivert()};
     Lines lines;
     if (!release().package.empty()) lines.push_back(divert());
-    lines.push_back(install_binary(previous_binary()));
+    lines.push_back(
+        install_binary(previous_binary(), as_writer_.empty() ? previous_binary() : program()));
     return lines;
   }
 
@@ -211,27 +243,41 @@ class HostRunbook final : public Runbook {
                                sudo(fmt::format("mv {0}.distrib {0}", program()))));
   }
 
-  std::string install_binary(const std::string& binary) const {
-    return on_host(sudo(fmt::format("{}install {} {}", as_writer_, binary, program())));
+  static std::string copy_attributes(const std::string& from, const std::string& to) {
+    return fmt::format(
+        "cp --attributes-only --preserve=all --no-preserve=timestamps {} {}", from, to);
+  }
+
+  // Replaces the program in one rename. It gets the owner, mode and capabilities of `model`.
+  std::string install_binary(const std::string& binary, const std::string& model) const {
+    const auto next = program() + ".new";
+    return on_host(fmt::format("{} && {} && {}",
+                               sudo(fmt::format("{}install -T {} {}", as_writer_, binary, next)),
+                               sudo(as_writer_ + copy_attributes(model, next)),
+                               sudo(fmt::format("{}mv -fT {} {}", as_writer_, next, program()))));
   }
 
   // Copies the unit's file rather than the binary of the process, which its user could have chosen.
-  // If the step is repeated after the switch, the copy stays.
+  // If the step is repeated after the switch, the copy stays. It keeps the file's attributes,
+  // unless another user could swap that file for one of root's.
   std::string keep_unit_binary() const {
     const auto read = sudo(as_writer_ + "cat " + program());
-    return on_host(fmt::format("{0} | cmp -s - {3} || {{ {0} | {1} && {0} | {2}; }}",
+    const auto keep =
+        as_writer_.empty()
+            ? sudo(fmt::format(
+                  "cp --preserve=all --remove-destination {} {}", program(), previous_binary()))
+            : read + " | " + sudo("install /dev/stdin " + previous_binary());
+    return on_host(fmt::format("{0} | cmp -s - {3} || {{ {0} | {1} && {2}; }}",
                                read,
                                sudo(fmt::format("cmp - /proc/{}/exe", pid())),
-                               sudo("install /dev/stdin " + previous_binary()),
+                               keep,
                                shell_word(staged_binary().string()))) +
            "   # for rollback; if the two differ, restart the unit first";
   }
 
   Lines replace_binary(const std::string& binary) const {
-    Lines lines;
-    if (!spec().package.empty() && !spec().is_diverted) lines.push_back(divert());
-    lines.push_back(install_binary(binary));
-    return lines;
+    if (spec().package.empty() || spec().is_diverted) return {install_binary(binary, program())};
+    return {divert(), install_binary(binary, program() + ".distrib")};
   }
 
   // SYSTEMD_OFFLINE keeps the package from restarting a server.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/runbook.h"
 
+#include "base/files.h"
 #include "base/process.h"
 #include "tests/support/temp_dir.h"
 
@@ -36,17 +37,65 @@ TEST_SUITE("platform: runbook") {
 
   TEST_CASE("the binary of a unit is replaced, and diverted only if a package owns it") {
     plan::ExecutorSpec spec{.dir = "/d", .sudo = true, .service = "nats", .program = "/bin/nats"};
-    const std::string install = "sudo install /d/releases/2.10.27/nats-server /bin/nats";
-    CHECK(runbook_with(spec)->activate() == platform::Lines{install});
+    const auto install = [](const std::string& binary, const std::string& model) {
+      return "sudo install -T " + binary +
+             " /bin/nats.new && sudo cp --attributes-only --preserve=all "
+             "--no-preserve=timestamps " +
+             model + " /bin/nats.new && sudo mv -fT /bin/nats.new /bin/nats";
+    };
+    const std::string staged = "/d/releases/2.10.27/nats-server";
+    const std::string previous = "/d/releases/2.10.27/previous";
+    CHECK(runbook_with(spec)->activate() == platform::Lines{install(staged, "/bin/nats")});
     spec.package = "nats-server";
-    CHECK(runbook_with(spec)->activate() ==
-          platform::Lines{"sudo dpkg-divert --rename /bin/nats", install});
+    CHECK(runbook_with(spec)->activate() == platform::Lines{"sudo dpkg-divert --rename /bin/nats",
+                                                            install(staged, "/bin/nats.distrib")});
     CHECK(runbook_with(spec)->revert().at(0).find("sudo dpkg-divert --no-rename --remove") !=
           std::string::npos);
     spec.is_diverted = true;
-    CHECK(runbook_with(spec)->activate() == platform::Lines{install});
-    CHECK(runbook_with(spec)->revert() ==
-          platform::Lines{"sudo install /d/releases/2.10.27/previous /bin/nats"});
+    CHECK(runbook_with(spec)->activate() == platform::Lines{install(staged, "/bin/nats")});
+    CHECK(runbook_with(spec)->revert() == platform::Lines{install(previous, previous)});
+  }
+
+  TEST_CASE("the new and the restored binary of a unit keep the attributes of the original") {
+    namespace fs = std::filesystem;
+    const support::TempDir dir;
+    const auto program = dir.file("nats-server", "old");
+    const auto mode = fs::perms::owner_all | fs::perms::group_exec;
+    fs::permissions(program, mode);
+    dir.file("releases/2.10.27/nats-server", "new");
+    const auto runbook = runbook_with({.dir = dir.path(), .service = "nats", .program = program});
+    const auto follow = [&](const std::string& line, const std::string& content) {
+      // No unit runs, so the comparison with its process is skipped.
+      const auto result = base::run_command(
+          {{"bash", "-c", "systemctl() { :; }; cmp() { cat >/dev/null; [ $1 = - ]; }\n" + line}});
+      REQUIRE((result && result->ok()));
+      CHECK(base::read_or_empty(program) == content);
+      CHECK(fs::status(program).permissions() == mode);
+    };
+    follow(runbook->stage().at(1), "old");
+    follow(runbook->activate().at(0), "new");
+    follow(runbook->revert().at(0), "old");
+  }
+
+  TEST_CASE("there are no commands for a stopped server, unless natsctl has recorded its user") {
+    const support::TempDir dir;
+    const plan::Node node{.name = "A", .client = {"127.0.0.1", 1}, .executor = {.dir = dir.path()}};
+    const auto read = [&] { return platform::make_runbook(node, {})->read_deployment({}); };
+    const auto refused = read();
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().what.find("which OS user") != std::string::npos);
+
+    platform::ServerContext context;
+    context.attributes = "user 4711\ngroup 4711\ncapabilities 0000000000000000\n";
+    dir.file("context", context.text());
+    CHECK(read());
+
+    // Only a switch from root can restore capabilities.
+    context.attributes = "user 4711\ngroup 4711\ncapabilities 0000000000000400\n";
+    dir.file("context", context.text());
+    CHECK_FALSE(read());
+    CHECK(platform::manual_user_switch(context, "0").find("--ambient-caps=-all,+cap_10") !=
+          std::string::npos);
   }
 
   TEST_CASE("a container is drained and started again, and keeps its restart policy") {
