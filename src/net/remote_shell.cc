@@ -28,13 +28,15 @@ constexpr std::size_t kMaxShellOutput = 1024 * 1024;  // same limit as base::run
 constexpr std::size_t kMarkerBytes = 18;
 constexpr int kShellPollMillis = 50;
 
-// Runs command {1} with input {0}, and appends marker {2} and the exit status to stdout and stderr.
-// Descriptors 3 and 5 carry stdout, and 4 carries the status. The outer parentheses prevent a
-// truncated request from running partially.
-constexpr auto kShellRequest =
-    "( status=$( ( ( (printf %s {0} 2>&- | (exec {1}) 3>&- 4>&- 5>&-; echo $? >&4) 2>&1 >&3 | cat "
-    ">&2) "
-    "3>&1 | cat >&5) 4>&1); echo \"={2}$status\" >&2; echo \"={2}$status\" ) 5>&1\n";
+// Runs command {1}, whose input {0} supplies, and appends marker {2} and the exit status to its
+// stdout. Both streams end with the marker and a period once cat has read them to their end, so that
+// nothing can write into a later response. The outer braces prevent a truncated request from running
+// partially.
+constexpr auto kShellRequest = R"sh({{
+{{ {{ {0} (exec {1}) 3>&-; echo "={2}$?"; }} 2>&1 >&3 | cat >&2; }} 3>&1 </dev/null | cat
+echo "={2}." >&2; echo "={2}."
+}}
+)sh";
 
 // The stdout or stderr of one command.
 struct MarkedOutput {
@@ -53,13 +55,17 @@ struct MarkedOutput {
       text.erase(kMaxShellOutput, text.size() - kMaxShellOutput - kTailBytes);
     text.append(buffer.data(), static_cast<std::size_t>(count));
 
-    const auto at = text.find("=" + marker);
-    const auto end = text.find('\n', at);
+    const auto end = text.find("=" + marker + ".\n");
     if (end == std::string::npos) return;
-    const auto begin = at + 1 + marker.size();
-    const auto number = base::parse_int(text.substr(begin, end - begin));
-    status = number ? static_cast<int>(*number) : EXIT_FAILURE;
-    text.resize(std::min(at, kMaxShellOutput));
+    text.resize(end);
+    status = EXIT_FAILURE;
+    if (const auto at = text.find("=" + marker); at != std::string::npos) {
+      const auto line = text.substr(at, text.find('\n', at) - at);
+      const auto number = base::parse_int(line.substr(1 + marker.size()));
+      if (number) status = static_cast<int>(*number);
+      text.erase(at, line.size() + 1);
+    }
+    text.resize(std::min(text.size(), kMaxShellOutput));
     pipe = -1;
   }
 };
@@ -113,9 +119,9 @@ std::string RemoteShell::request_for(const base::Command& command, const std::st
   for (const auto& word : command.argv)
     words.push_back(!word.empty() && word == script_ ? "\"$natsctl_script\""
                                                      : base::shell_word(word));
-  return assignment +
-         fmt::format(
-             kShellRequest, base::shell_word(command.input), base::join(words, " "), marker);
+  const auto input =
+      command.input.empty() ? "" : "printf %s " + base::shell_word(command.input) + " 2>&- |";
+  return assignment + fmt::format(kShellRequest, input, base::join(words, " "), marker);
 }
 
 base::Result<base::CommandResult> RemoteShell::run(const base::Command& command) {

@@ -53,7 +53,8 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
   }
 
   std::vector<std::string> settings = {
-      "BatchMode=yes",  // fail instead of prompting
+      "BatchMode=yes",    // fail instead of prompting
+      "ForwardAgent=no",  // root on a host could use the operator's keys
       connection == Connection::probe ? "ConnectTimeout=1" : "ConnectTimeout=10",  // seconds
       "ServerAliveInterval=5",  // a dead host is detected after three intervals
       "ServerAliveCountMax=3",

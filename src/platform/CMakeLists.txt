@@ -1,7 +1,7 @@
 module(platform DEPENDS base nats findings plan net ZLIB::ZLIB)
 
 # Embeds the host scripts in the binary; a change reruns CMake.
-foreach(part root record sudo enter launch privileges record_owner unit_binary restart files host_script)
+foreach(part root record sudo enter types channel launch privileges record_owner unit_binary restart files host_script)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS host/${part}.sh)
   file(READ host/${part}.sh text)
   # The script is sent with every call, so strip its comments and indentation.

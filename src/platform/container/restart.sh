@@ -3,15 +3,14 @@
 # container_restart.cc sets the variables. It runs within the host script, whose functions it uses. The arguments are those of `compose`,
 # if that recreates the container. The script prints "taken" when the server has its signal, and is silent from then on.
 : "${program:?}" "${address:?}" "${name:?}" "${old?}" "${old_pid?}" "${signal?}" "${stop_signal?}" "${seconds:?}" "${next?}" "${policy?}"
-: "${unit?}"
+: "${unit?}" "${spawned?}"
 trap '' HUP PIPE
 if [ "$program" = podman ]; then address=--url=$address; else address=--host=$address; fi
-unset DOCKER_CONTEXT DOCKER_TLS_VERIFY
 
 engine() { root engine '' "$program" "$address" "$@"; }
-inspect() { engine inspect --type container --format "$1" "$old" 2>/dev/null; }
+inspect_old() { engine inspect --type container --format "$1" "$old" 2>/dev/null; }
 
-process() { inspect '{{.State.Pid}}'; }
+process() { inspect_old '{{.State.Pid}}'; }
 
 # Podman restarts a container whose process exits after a signal, but not one that it stops itself. Its stop sends the container's own
 # stop signal. A server ignores SIGTERM once it is in lame duck mode.
@@ -21,9 +20,8 @@ stop_through_podman() {
     engine kill --signal USR2 "$old" || return
     sleep 0.3
   fi
-  # Only `exec` keeps the shell from holding natsctl's pipe open until the server exits.
-  (exec >/dev/null 2>&1 && exec_root engine '' "$program" "$address" stop -t "$seconds" "$old") &
-  while [ -n "$(start_ticks $!)" ] && [ "$(inspect '{{.State.Status}}')" = running ]; do sleep 0.05; done
+  spawn engine '' "$program" "$address" stop -t "$seconds" "$old" >/dev/null 2>&1
+  while [ -n "$(start_ticks "$spawned")" ] && [ "$(inspect_old '{{.State.Status}}')" = running ]; do sleep 0.05; done
 }
 
 send_signal() {

@@ -7,15 +7,17 @@ begin_backup() {
   for old in $(with_file "$store" ls -p | grep '/$'); do
     case $1:$old in undo-* | *:"$last/") ;; *) root remove "$store/${old%/}" ;; esac
   done
-  root remove "$store/${1:?}" && root write "$store/$1/.kept" 600 '' </dev/null && echo "$1" | root write "$store/last" 600 ''
+  root remove "$store/${1:?}" && root write "$store/$1/.kept" 600 '' && with_input "$1$newline" root write "$store/last" 600 ''
 }
 
 # UNIT -> the config that it passes to the server. For a wrapper such as sh, -c is followed by a command instead.
 unit_config() (
-  config=$(property ExecStart "$1" | sed -nE '1s/.* --?(c|config)[ =]([^ $]+) .*/\2/p')
-  case $config in '') exit 1 ;; /*) ;; *) config=$(property WorkingDirectory "$1")/$config ;; esac
+  property ExecStart "$1"
+  config=$(echo "$value" | sed -nE '1s/.* --?(c|config)[ =]([^ $]+) .*/\2/p')
+  case $config in '') exit 1 ;; /*) ;; *) property WorkingDirectory "$1"; config=$value/$config ;; esac
   case $config in /*) ;; *) exit 1 ;; esac
-  { is_server_binary "$(started_program "$1")" || ! with_file "$config" test -x; } && realpath -ms "$config" )
+  find_started_program "$1"
+  { is_server_binary "$started" || ! with_file "$config" test -x; } && realpath -ms "$config" )
 
 # CONFIG DEPTH WRITER -> the config and, if WRITER can rely on it, its includes. It is not read as the server's user, who could tamper
 # with anything that is read on its behalf.
@@ -42,7 +44,7 @@ named_files() {
 access_file() {
   draft=$store/new
   [ "${writer%%:*}" = 0 ] || draft=
-  printf %s "$text" 2>/dev/null | as_writer config "$1" "$how" "$resolved" "${identity%:*:*}" "$draft" ${#text}
+  with_input "$text" as_writer config "$1" "$how" "$resolved" "${identity%:*:*}" "$draft" ${#text}
   set -- $?
   [ "$1" = 5 ] || return "$1"
   case $distrust in
@@ -66,8 +68,9 @@ replace_file() { access_file replace; }
 keep_file() {
   old=$(access_file read) || case $? in 2) return 0 ;; *) return 1 ;; esac
   [ "$old" != "$text" ] || return 0
-  printf %s "$old" | base64 -d | root write "$store/$change/$copy" 600 '' || return
-  [ -z "$is_named" ] || echo "$file" | root append "$store/$change/.kept"
+  case $old in *[!A-Za-z0-9+/=]*) fail "$file: cannot read the file" ;; esac
+  with_input "$old" root backup "$store/$change/$copy" || return
+  [ -z "$is_named" ] || with_input "$file$newline" root append "$store/$change/.kept"
 }
 
 for_each_file() { # FUNCTION FILE...
@@ -76,14 +79,14 @@ for_each_file() { # FUNCTION FILE...
   echo "$input" 2>/dev/null | for file; do
     read -r how mount copy server_path text
     server_path=$(echo "$server_path" | base64 -d) resolved=$file is_named='' named=''
-    ! is_root || named=$(named_files "$unit" "$names" "$restored" "$(owner_of "$file")" </dev/null)
+    ! is_root || named=$(find_owner "$file"; named_files "$unit" "$names" "$restored" "$path_owner" </dev/null)
     case $newline$named$newline in *"$newline$file$newline"*) is_named=yes ;; esac
     choose_writer "$identity" "$file" "$named" </dev/null
     # The owner of the directory could not give a new file to the server's user.
     [ "$writer" = 0 ] || exists "$file" || [ "${identity%%:*}" = 0 ] || writer=$identity
     # Root in a container is not root on the host.
     [ "$mount" != read-only ] || ! is_root || [ -n "$is_named" ] || refuse_unnamed
-    [ "$mount" != none ] || { at=$(as_writer inspect "${file%/*}/" readlink -m </dev/null) || exit; resolved=${at%/}/${file##*/}; }
+    [ "$mount" != none ] || { inspect_as "$writer" "${file%/*}/" readlink -m || exit; resolved=${reply%/}/${file##*/}; }
     "$action" </dev/null || exit
   done || exit
 }
@@ -95,6 +98,7 @@ change_files() {
   dir=$1 store=$1/config unit=$3 kind=$4 operation=$5 change=$6 restored=$7 names=$8 input=$(cat)
   case $newline$input in *"${newline}end") ;; *) fail "the config files were truncated in transit" ;; esac
   trap '' HUP PIPE
+  read_unit "$unit"
   find_identity "$1" "$2" "$3"
   if [ "$kind" = container ] && [ -z "$identity" ]; then
     if is_root; then identity=65534:65534::0; else identity=$login; fi
@@ -111,9 +115,9 @@ change_files() {
 # FILE [BYTES]: replaces a Compose file with stdin, which is in base64. Without BYTES, only checks that this is possible.
 replace_project_file() {
   choose_writer 65534:65534::0 "$1" "$1"
-  file=$(as_writer inspect "$1" readlink -e </dev/null) && as_writer inspect "$file" test -w </dev/null || fail "permission denied"
+  inspect_as "$writer" "$1" readlink -e && file=$reply && inspect_as "$writer" "$file" test -w || fail "permission denied"
   describe_writer
-  as_writer config "$([ -n "$2" ] && echo replace || echo try)" rename "$file" - '' "$2"
+  with_input "$(cat)" as_writer config "$([ -n "$2" ] && echo replace || echo try)" rename "$file" - '' "$2"
   case $? in 0) ;; 5) fail "permission denied" ;; *) exit 1 ;; esac
 }
 
@@ -129,7 +133,7 @@ compose() (
   overrides=$1
   shift
   owner=$(compose_owner "$@" </dev/null)
-  printf %s "$overrides" | operate_as "${owner:-0}" compose "$@" )
+  with_input "$overrides" operate_as "${owner:-0}" compose "$@" )
 
 list_routes() { # PID PORTS -> the inodes of the connections to and from these ports in the network of the process
   cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | awk -v ports="$2" '
@@ -140,7 +144,7 @@ follow() { # DIR PID PORTS OPERATION...
   ! exists "$1/follows" || root remove "$1/follows"
   routes=$([ -z "$3" ] || list_routes "$2" "$3")
   [ -n "$routes" ] || return 0
-  root write "$1/follows" 644 '' </dev/null && start_detached '' '' '' watch-routes "$routes" "$@" >/dev/null
+  root write "$1/follows" 644 '' && start_detached '' '' '' watch-routes "$routes" "$@" >/dev/null
 }
 
 # ROUTES DIR PID PORTS OPERATION...: waits two seconds after a route has closed, since natsctl removes DIR/follows if it is still there.

@@ -12,17 +12,17 @@
 # The response consists of lines "name value" after the line "natsctl-host"; earlier output comes from the login shell. Within a value,
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
 # message on stderr: 1 (failed), 2 (not found), 3 (refused) or 4 (needs root).
-set -u
-label='' login_path=$PATH login_directory=$PWD login_locale=${LC_ALL-}
+set -fu
+unit_properties='' known_unit='' login_path=$PATH login_directory=$PWD login_locale=${LC_ALL-}
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 LC_ALL=C
 export PATH LC_ALL
 if is_root; then
   cd / || exit 1
-  login=${natsctl_login-0:0::0} become_root="setpriv --reuid root --regid root --clear-groups --inh-caps -all --"
+  login=${natsctl_login-0:0::0}
 else
   read_identity $$ || exit 1
-  login=$identity become_root=''
+  login=$identity
 fi
 own_user=${login%%:*} own_group=${login#*:}
 own_group=${own_group%%:*}
@@ -47,7 +47,7 @@ field() { # NAME VALUE: a line of the response, for a value that others control
   case $2 in *"$newline"*) set -- "$1" "$(printf %s "$2" | tr '\n' '\037')" ;; esac
   echo "$1 $2"
 }
-words_of() { tr '\n\0' '\037\n' <"/proc/$1/cmdline" | awk -v prefix="$2" '{ print prefix $0 }'; } # PID PREFIX -> a line for each argument
+words_of() { tr '\n\0' '\037\n' <"/proc/$1/cmdline" | sed "s/^/$2/"; } # PID PREFIX -> a line for each argument, which is opaque
 
 fail() { echo "$*" >&2; exit 1; }
 refuse() { echo "$*" >&2; exit 3; }
@@ -55,13 +55,10 @@ gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
 
 # shellcheck disable=SC2086
-systemctl() ( command=$1 && shift && operate_as "$manager" systemctl "$command" $scope "$@" )
+systemctl() { operation=$1 && shift && operate_as "$manager" systemctl "$operation" $scope "$@"; }
 # shellcheck disable=SC2086
-journal() ( unit=$1 && shift && operate_as "$manager" journal "$unit" $scope "$@" 2>/dev/null ) # UNIT OPTION...
+journal() { journal_unit=$1 && shift && streaming operate_as "$manager" journal "$journal_unit" $scope "$@" 2>/dev/null; } # UNIT OPTION...
 
-# The worker can only become root again if programs may gain privileges.
-! is_root || ! grep -q '^NoNewPrivs:.1' /proc/self/status ||
-  refuse "root cannot separate its privileges while no_new_privs is set; run natsctl as the server's user, or without that restriction"
 check_visibility() { # See switch_to_worker in root.sh.
   ! is_root || [ -e /proc/1/stat ] || refuse "/proc is mounted with hidepid, which hides the server from natsctl's unprivileged worker;" \
     "to exempt only that worker, run \`sudo mount -o remount,hidepid=2,gid=$worker /proc\` on the host, and add gid=$worker to /etc/fstab"
@@ -76,23 +73,24 @@ not_inspectable() { # PID
 # Called often, so it starts no other program, and also sets `ticks`.
 start_ticks() {
   stat='' ticks=''
-  { while read -r line; do stat=$line; done; } 2>/dev/null <"/proc/${1:-0}/stat" # /proc//stat exists
-  set -f
+  is_number "$1" && { while read -r line; do stat=$line; done; } 2>/dev/null <"/proc/$1/stat"
   # shellcheck disable=SC2086
   set -- ${stat##*) }
-  set +f
   case ${1-Z} in Z | X) ;; *) ticks=${20} && echo "$ticks" ;; esac
 }
 alive() { [ -n "$1" ] && [ -n "$2" ] && start_ticks "$1" >/dev/null && [ "$ticks" = "$2" ]; }
-# PID... -> "PID INODE" for the sockets of these processes. The name of an open file can imitate one, but has a slash.
+# LABEL PID... -> "LABEL INODE" for the sockets of these processes, or "PID INODE" without a label. The name of an open file can imitate
+# one, but has a slash.
 sockets_in() {
+  label=$1
+  shift
   # If a descriptor is closed concurrently, ls fails but still lists the others.
-  root descriptors "$@" 2>/dev/null | awk -v label="$label" '
-    /^\/proc\/[0-9]+\/fd:$/ { split($0, at, "/") }
+  ask descriptors "$@" 2>/dev/null
+  echo "$reply" | awk -v label="$label" '/^\/proc\/[0-9]+\/fd:$/ { split($0, at, "/") }
     !/\// && $NF ~ /^socket:/ { gsub(/[^0-9]/, "", $NF); print (label ? label : at[3]), $NF }'
 }
-sockets() { label=$2; sockets_in "$1"; label=; } # PID NAME -> a line of the response for each
-program() { peek "$1" exe readlink; } # PID
+sockets() { sockets_in "$2" "$1"; } # PID NAME -> a line of the response for each
+find_program_of() { peek "$1" exe readlink; } # PID: sets `reply`
 # [PREFIX]. The kernel lists the listeners first, and takes long for the connections, even if there are none.
 listening() {
   awk -v prefix="${1-}" 'BEGIN {
@@ -102,40 +100,69 @@ listening() {
       while ((getline <ARGV[i]) > 0 && ($4 == "0A" || $1 == "sl")) if ($4 == "0A") print prefix $2, $10 }' /proc/net/tcp /proc/net/tcp6
 }
 
-# PORT HOST -> the inode of the listening socket. HOST has the format of /proc/net/tcp. If it is empty or ends with "?", the only
+# PORT HOST: sets `inode` to that of the listening socket. HOST has the format of /proc/net/tcp. If it is empty or ends with "?", the only
 # listener on that port at another address is accepted too.
-listener() {
-  listening | awk -v port="$1" -v host="${2-}" '
-    BEGIN { port = sprintf(":%04X", port); any = sub(/[?]$/, "", host) || host == "" }
-    substr($1, length($1) - 4) == port {
-      if (host != "" && index($1, host ":") == 1) exact = $2
-      else if ($1 ~ /^0+:/) everywhere = $2
-      else if (any) { other = $2; others++ }
+find_listener() {
+  inode=$(exec awk -v port="$1" -v host="${2-}" 'BEGIN {
+    port = sprintf(":%04X", port)
+    any = sub(/[?]$/, "", host) || host == ""
+    getline <"/proc/net/sockstat6"
+    count = $3 == "0" ? 1 : 2
+    for (i = 1; i <= count; i++) while ((getline <ARGV[i]) > 0 && ($4 == "0A" || $1 == "sl")) {
+      if (substr($2, length($2) - 4) != port) continue
+      if (host != "" && index($2, host ":") == 1) exact = $10
+      else if ($2 ~ /^0+:/) everywhere = $10
+      else if (any) { other = $10; others++ }
     }
-    END { print (exact != "" ? exact : everywhere != "" ? everywhere : others == 1 ? other : "") }'
+    print (exact != "" ? exact : everywhere != "" ? everywhere : others == 1 ? other : "") }' /proc/net/tcp /proc/net/tcp6)
+  [ -n "$inode" ]
 }
 
-owner() { # INODE PID... -> the PID of the process that has it open
+find_socket_owner() { # INODE PID...: sets `found` to the PID of the process that has it open
+  [ $# -gt 1 ] || return 1
   inode=$1
   shift
-  sockets_in "$@" | awk -v inode="$inode" '$2 == inode && !found++ { print $1 } END { exit !found }'
+  found=$newline$(sockets_in '' "$@")$newline
+  case $found in *" $inode$newline"*) found=${found%%" $inode$newline"*} found=${found##*"$newline"} ;; *) found=''; false ;; esac
 }
 
-property() { systemctl show -p "$1" -- "$2" 2>/dev/null | sed "s/^$1=//"; } # NAME UNIT
-group_ids() { for name in "$@"; do { getent group "$name" || echo "::$name"; } | cut -d: -f3; done; } # NAME...
+# UNIT: reads its properties, unless it is empty. Every verb that waits for a unit, or changes it, must call this again.
+read_unit() {
+  known_unit=$1 unit_properties=''
+  # shellcheck disable=SC2086
+  [ -z "$1" ] || ! call_as ask "$manager" systemctl show $scope -p "MainPID,LoadState,ActiveState,SubState,RestartUSec,ExecStart,User,Group,\
+SupplementaryGroups,WorkingDirectory,FragmentPath,RootDirectory,RootImage,EnvironmentFiles" -- "$1" 2>/dev/null || unit_properties=$reply
+}
 
-main_pid() { # UNIT
-  pid=$(property MainPID "$1")
-  [ "${pid:-0}" != 0 ] && echo "$pid"
+property() { # NAME UNIT: sets `value`, which has a line for each time that systemd lists the property
+  [ "$known_unit" = "$2" ] || read_unit "$2"
+  value='' lines_left=$newline$unit_properties
+  while case $lines_left in *"$newline$1="*) ;; *) false ;; esac; do
+    lines_left=${lines_left#*"$newline$1="}
+    value=${value:+$value$newline}${lines_left%%"$newline"*}
+  done
+}
+
+group_ids() { for name in "$@"; do { getent group -- "$name" || echo "::$name"; } | cut -d: -f3; done; } # NAME...
+
+find_main_pid() { property MainPID "$1"; found=$value; is_number "$found" && [ "$found" != 0 ] || { found=''; false; }; } # UNIT: sets `found`
+
+# PID: sets `cgroup` to its systemd cgroup, and `unit` to that service. A user can name the cgroups that are delegated to it.
+find_cgroup_unit() {
+  unit='' cgroup=''
+  while read -r line; do
+    case $line in 0:*.service | *:name=systemd:*.service) [ -n "$cgroup" ] || cgroup=$line ;; esac
+  done <"/proc/$1/cgroup"
+  is_unit_name "${cgroup##*/}" && unit=${cgroup##*/}
 }
 
 # PID: prints the unit whose main process it is, and whether that belongs to the user's own service manager or to another user's
 found_unit() (
-  group=$(grep -m 1 -E '^(0:|[0-9]+:name=systemd):.*\.service$' "/proc/$1/cgroup") || return 0
-  unit=${group##*/}
-  case $group in */user@*.service/*)
-    uid=${group##*/user@}
+  find_cgroup_unit "$1" || return 0
+  case $cgroup in */user@*.service/*)
+    uid=${cgroup#*/user@}
     uid=${uid%%.service/*}
+    is_number "$uid" || return 0
     if [ "$uid" != "$own_user" ]; then
       echo "unit.$1 $unit"
       echo "other_user.$1 $(id -nu "$uid" 2>/dev/null || echo "$uid")"
@@ -144,15 +171,12 @@ found_unit() (
     use_user_units
     echo "user_unit.$1 yes" ;;
   esac
-  [ "$(main_pid "$unit")" = "$1" ] && echo "unit.$1 $unit"
+  known_unit='' # it may be of another service manager
+  find_main_pid "$unit" && [ "$found" = "$1" ] && echo "unit.$1 $unit"
   : )
-unit_of() { # PID -> the unit whose main process it is
-  unit=
-  while read -r line; do
-    case $line in *.service) unit=${line##*/} ;; esac
-  done <"/proc/$1/cgroup"
-  [ -z "$unit" ] || [ "$(main_pid "$unit")" != "$1" ] || echo "$unit"
-}
+
+# PID: sets `unit` to the one whose main process it is
+find_unit_of() { find_cgroup_unit "$1" && find_main_pid "$unit" && [ "$found" = "$1" ] || { unit=''; false; }; }
 
 # PID: prints who runs the process, from sources that it cannot influence. Sets `runner` to its user, unless that is root or natsctl's
 # own, and `is_service` if a unit starts it as a NATS server. Any main process of a unit could give itself that name.
@@ -166,7 +190,7 @@ describe_runner() {
   [ -z "$units_found" ] || echo "$units_found"
   case $units_found in
     *"$newline"*) ;; # a user's own service manager starts what that user wants
-    unit.*) ! is_server_binary "$(started_program "${units_found#* }")" || { is_service=yes; echo "service.$1 yes"; } ;;
+    unit.*) find_started_program "${units_found#* }"; ! is_server_binary "$started" || { is_service=yes; echo "service.$1 yes"; } ;;
   esac
   temp_node_config "$1"
 }
@@ -176,7 +200,7 @@ describe_runner() {
 temp_node_config() {
   record=$(words_of "$1" '' 2>/dev/null | sed -n '3s|^\(/.*\)/[^/]*[.]conf$|\1|p')
   [ -n "$record" ] && { [ -e "$record/temporary" ] || [ ! -x "$record" ]; } || return 0
-  record=$(resolve "$record" 2>/dev/null)/temporary
+  resolve "$record" 2>/dev/null && record=$reply/temporary || return 0
   { ! is_root && [ "$user" = "$own_user" ]; } || ! is_shared "$record" || return 0
   with_file "$record" test -f || return 0
   line=$(with_file "$record" cat)
@@ -186,7 +210,7 @@ temp_node_config() {
 session_of() { sed 's/.*) //' "/proc/$1/stat" | cut -d' ' -f4; } # PID
 
 has_one_child() { # PID; apart from those that log its output
-  cat /proc/[0-9]*/status 2>/dev/null | awk -v shell="$1" '
+  (set +f && exec cat /proc/[0-9]*/status) 2>/dev/null | awk -v shell="$1" '
     $1 == "Name:" { name = $2 }
     $1 == "PPid:" && $2 == shell && name !~ /^(tee|logger|cat|ts)$/ { children++ }
     END { exit children != 1 }'
@@ -194,7 +218,7 @@ has_one_child() { # PID; apart from those that log its output
 
 # PID SCRIPT: true if the command line or the script of the shell starts a server in a loop
 runs_loop() {
-  case $2 in /*) at=$2 ;; *) at=$(peek "$1" cwd readlink 2>/dev/null)/$2 ;; esac
+  case $2 in /*) at=$2 ;; *) peek "$1" cwd readlink 2>/dev/null; at=$reply/$2 ;; esac
   { tr '\0' '\n' <"/proc/$1/cmdline"; read_identity "$1" && read_as "$([ "$user" = 0 ] || echo "$identity")" "$at" 1000000 0; } 2>/dev/null | awk '
     !/^[ \t]*#/ { text = text " " $0 }
     END {
@@ -242,8 +266,9 @@ find_supervisor() {
 # terminal, a removed file.
 outputs() {
   for stream in 1 2; do
-    name=$(peek "$1" fd/$stream readlink) || continue
-    id=$(peek "$1" fd/$stream stat -Lc '%f %h %d:%i')
+    peek "$1" fd/$stream readlink && name=$reply || continue
+    peek "$1" fd/$stream stat -Lc '%f %h %d:%i'
+    id=$reply
     case $id in
       8???' 0 '*) id=- ;;
       8???' '*) id=${id##* } ;;
@@ -256,25 +281,28 @@ outputs() {
 # DIR: sets `recorded` to the PID of the server that natsctl has recorded, `recorded_start` to its start, and `record` to the whole line
 read_server() {
   locate "$1/server"
-  if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && record=$(with_file "$1/server" head -n 1); fi || return 1
+  if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && inspect "$1/server" head -n 1 && record=$reply; fi || return 1
   [ -n "$record" ] || return 1
   recorded=${record%% *} recorded_start=${record#* }
   recorded_start=${recorded_start%% *}
+  is_number "$recorded"
 }
 
-user_of() { awk '$1 == "Uid:" {print $3}' "/proc/$1/status"; } # PID
+find_user() { # PID: sets `user` to its effective user
+  while read -r heading _ user _ && [ "$heading" != Uid: ]; do :; done 2>/dev/null <"/proc/$1/status" && is_number "$user"
+} 2>/dev/null
 
-# DIR PORT HOST PIDFILE UNIT -> the PID of the node's server: from its unit, else from natsctl's record, else from its PID file if
-# that process listens on the port, else from the port.
+# DIR PORT HOST PIDFILE UNIT: sets `found` to the PID of the node's server: from its unit, else from natsctl's record, else from its PID file
+# if that process listens on the port, else from the port. It is empty if there is none.
 find_server() {
-  [ -n "$5" ] && { main_pid "$5"; return; }
-  read_server "$1" && alive "$recorded" "$recorded_start" && { echo "$recorded"; return; }
-  inode=$(listener "$2" "$3")
-  [ -n "$inode" ] || return 0
-  [ -f "$4" ] && ! is_shared "$4" && owner "$inode" "$(with_file "$4" head -c 20 | tr -cd 0-9)" && return
+  [ -n "$5" ] && { find_main_pid "$5"; return; }
+  read_server "$1" && alive "$recorded" "$recorded_start" && { found=$recorded; return; }
+  found=''
+  find_listener "$2" "$3" || return
+  [ -f "$4" ] && ! is_shared "$4" && find_socket_owner "$inode" "$(with_file "$4" head -c 20 | tr -cd 0-9)" && return
   # A host may have hundreds of processes, so those with the usual name come first.
-  # shellcheck disable=SC2046
-  owner "$inode" $(server_pids) || owner "$inode" $(cd /proc && echo [0-9]*) || :
+  # shellcheck disable=SC2086
+  { find_servers && find_socket_owner "$inode" $processes; } || { find_processes '' && find_socket_owner "$inode" $processes; }
 }
 
 find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists and is visible
@@ -284,16 +312,22 @@ find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists 
   done
 }
 
-nearest_existing() ( # PATH -> the same, even if only root can see it
+find_nearest() { # PATH: sets `nearest` to the same, even if only root can see it
+  locate "$1"
+  nearest=$1
+  [ ! -e "$seen" ] || return 0
   find_existing "$1"
-  [ -x "$at" ] || { at=$1; until exists "$at"; do at=$(dirname "$at"); done; }
-  echo "$at" )
+  if [ -x "$at" ]; then nearest=$at; else until exists "$nearest"; do nearest=$(dirname -- "$nearest"); done; fi
+}
+
+report_free_space() { inspect "$1" stat -fc '%a %S' && echo "free $((${reply% *} * ${reply#* } / 1024))"; } # PATH, in KiB
 
 selected_releases() { for link in current previous; do at=$(with_file "$1/$link" readlink) && echo "${at##*/}"; done; } # DIR
 
 select_release() { # DIR VERSION
   is_staged "$1/releases/$2" || fail "$1: release $2 is not staged"
-  now=$(with_file "$1/current" readlink || :)
+  inspect "$1/current" readlink
+  now=$reply
   [ "$now" != "releases/$2" ] || return 0
   { [ -z "$now" ] || root link "$1/previous" "$now"; } && root link "$1/current" "releases/$2" || exit 1
 }
@@ -305,15 +339,15 @@ remove_path() { # PATH: a directory is emptied by its owner
   root remove "$1"
 }
 
-remove_if_empty() { [ -n "$(with_file "$2" ls -A 2>&1)" ] || operate_as "$1" remove "$2" 2>/dev/null || :; } # IDENTITY DIRECTORY
+remove_if_empty() { inspect "$2" ls -Aq && [ -z "$reply" ] && operate_as "$1" remove "$2" || :; } 2>/dev/null # IDENTITY DIRECTORY
 
 # IDENTITY FILE BYTES PART -> that part of the file, as that user. Without an identity, nobody else may be able to change the file or its
 # path. Exit status 2 means that it is missing, 5 that it is not a regular file, and 6 that it is not readable.
 read_as() {
   if [ -z "$1" ] && is_root; then
-    exists "$2" || return 2
-    with_file "$2" test -f || return 5
-    with_file "$2" tail -c "+$(($3 * $4 + 1))" | head -c "$3"
+    (route='' && exists "$2") || return 2
+    (route='' && inspect "$2" test -f) || return 5
+    root inspect "$2" part "$3" "$4"
     return
   fi
   as_user "$1" sh -c 'at=$1
@@ -327,40 +361,43 @@ read_as() {
 # DIR PORT HOST PIDFILE UNIT MONITOR_PORT
 verb_facts() {
   arg_dir=$1 arg_unit=$5
-  at=$(uname -sm)
+  at=$(exec uname -sm)
   printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
   [ "$2" = 0 ] || check_visibility
   [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its binary"
-  at=$(nearest_existing "$arg_dir")
-  if is_root; then [ -k "$at" ] || root inspect "$at" test -w; else [ -w "$at" ]; fi || echo "locked yes"
-  at=$(with_file "$at" stat -fc '%a * %S') && echo "free $((${at:-0} / 1024))"
-  if [ -z "$arg_unit" ]; then
-    at=$(with_file "$arg_dir/current" readlink) && echo "active ${at##*/}"
-  elif exists "$arg_dir/current" && ! exists "$arg_dir/activating"; then
-    at=$(program_of "$arg_dir" "$arg_unit") && at=$(staged_as "$arg_dir" "$at") && echo "active $at"
-  fi
-  staged_files "$arg_dir" | sed 's,.*/releases/\([^/]*\)/nats-server$,release \1,; t; s/.*/partial yes/'
+  find_nearest "$arg_dir"
+  if is_root; then [ -k "$nearest" ] || root inspect "$nearest" test -w; else [ -w "$nearest" ]; fi || echo "locked yes"
+  report_free_space "$nearest"
   listening 'listener '
   observe "$@" && echo "restarting yes"
+  if [ -z "$arg_unit" ]; then
+    inspect "$arg_dir/current" readlink && echo "active ${reply##*/}"
+  elif exists "$arg_dir/current" && ! exists "$arg_dir/activating"; then
+    find_named_program "$arg_dir" "$arg_unit" && find_staged_version "$arg_dir" "$named" && echo "active $staged_version"
+  fi
+  find_staged_files "$arg_dir"
+  while [ -n "$staged" ]; do
+    at=${staged%%"$newline"*} staged=${staged#*"$newline"}
+    case $at in */nats-server) at=${at%/*}; echo "release ${at##*/}" ;; ?*) echo "partial yes" ;; esac
+  done
   find_identity "$arg_dir" "$pid" "$arg_unit"
   echo "identity $identity"
   start=
   [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
-  if [ -n "$start" ]; then
-    # A process that is exiting has lost its program.
-    at=$(program "$pid") || { [ -n "$(words_of "$pid" '')" ] || return 0; not_inspectable "$pid"; }
-    echo "pid $pid"
-    echo "start $start"
-    if [ -z "$arg_unit" ]; then
-      read_server "$arg_dir" && echo "record $record"
-    elif release=$(staged_as "$arg_dir" "/proc/$pid/exe"); then
-      echo "record $pid $start $release"
-      case $at in *' (deleted)') at=$arg_dir/releases/$release/nats-server ;; esac
-    fi
-    field program "${at% (deleted)}"
-    words_of "$pid" 'argument '
-    sockets "$pid" socket
+  [ -n "$start" ] || return 0
+  # A process that is exiting has lost its program.
+  find_program_of "$pid" && running=$reply || { [ -n "$(words_of "$pid" '')" ] || return 0; not_inspectable "$pid"; }
+  echo "pid $pid"
+  echo "start $start"
+  if [ -z "$arg_unit" ]; then
+    read_server "$arg_dir" && echo "record $record"
+  elif find_staged_version "$arg_dir" "/proc/$pid/exe"; then
+    echo "record $pid $start $staged_version"
+    case $running in *' (deleted)') running=$arg_dir/releases/$staged_version/nats-server ;; esac
   fi
+  field program "${running% (deleted)}"
+  words_of "$pid" 'argument '
+  sockets "$pid" socket
   :
 }
 
@@ -375,24 +412,24 @@ verb_unit() {
   systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,DropInPaths,ExecStart,ExecStop,KillSignal,\
 TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$arg_unit" |
     sed 's/^/property /'
-  user=$(property User "$arg_unit")
-  echo "property UserId=$(id -u "$user" 2>/dev/null)"
-  group=$(property Group "$arg_unit")
-  echo "property GroupId=$(if [ -n "$group" ]; then group_ids "$group"; else id -g "$user" 2>/dev/null; fi)"
-  # shellcheck disable=SC2046,SC2116
-  echo "property GroupIds=$(echo $(id -G "$user" 2>/dev/null) $(group_ids $(property SupplementaryGroups "$arg_unit")))"
+  property User "$arg_unit" && user=$value && property Group "$arg_unit" && group=$value && property SupplementaryGroups "$arg_unit"
+  echo "property UserId=$(id -u -- "$user" 2>/dev/null)"
+  echo "property GroupId=$(if [ -n "$group" ]; then group_ids "$group"; else id -g -- "$user" 2>/dev/null; fi)"
+  # shellcheck disable=SC2046,SC2086,SC2116
+  echo "property GroupIds=$(echo $(id -G -- "$user" 2>/dev/null) $(group_ids $value))"
   systemctl show-environment | sed 's/=.*//; s/^/inherited /'
-  property EnvironmentFiles "$arg_unit" | while read -r line; do
-    IFS=
-    for at in ${line% (*}; do # may contain wildcards
-      if text=$(unset IFS && with_file "$at" cat 2>/dev/null); then
+  property EnvironmentFiles "$arg_unit"
+  [ -z "$value" ] || echo "$value" | while read -r line; do
+    IFS= && set +f
+    for at in ${line% (*}; do # The unit may contain wildcards.
+      if text=$(unset IFS && set -f && with_file "$at" cat 2>/dev/null); then
         printf '%s\n' "$text" | sed 's/^/environment /'
       elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
         field unreadable "$at"
       fi
     done
   done
-  pid=$(main_pid "$arg_unit") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
+  find_main_pid "$arg_unit" && echo "pid $found" && echo "start $(start_ticks "$found")"
   [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un "$own_user")" ] || echo "ends_with_session yes"
   :
 }
@@ -405,11 +442,11 @@ verb_program() {
 # DIR PORT HOST PIDFILE UNIT: another server that uses DIR, and the mount point of its file system if that runs no programs
 verb_directory() {
   arg_dir=$1
-  if exists "$arg_dir/context"; then
-    at=$(read_context "$arg_dir" | sed -n 's/^unit //p')
-    other=$([ -z "$at" ] || main_pid "$at")
+  if read_context "$arg_dir"; then
+    other=''
+    find_line 'unit ' "$reply" && find_main_pid "$value" && other=$found
     read_server "$arg_dir" && alive "$recorded" "$recorded_start" && other=$recorded
-    [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
+    [ -z "$other" ] || { find_server "$@" && [ "$other" = "$found" ]; } || echo "other $other"
   fi
   find_existing "$arg_dir"
   at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
@@ -419,7 +456,7 @@ verb_directory() {
 # PORT HOST REQUEST -> the ID in what the listener of this host responds
 verb_server_id() {
   arg_port=$1 arg_host=$2 arg_request=$3
-  inode=$(listener "$arg_port" "$arg_host")
+  find_listener "$arg_port" "$arg_host"
   at=$(listening | awk -v inode="$inode" '$2 == inode { sub(/:.*/, "", $1); print $1 }')
   # shellcheck disable=SC2046,SC2183
   case $at in
@@ -444,7 +481,7 @@ verb_offer() {
     echo "package $(package_field "$at" Package)=$(package_field "$at" Version)"
   elif [ -n "$arg_unit" ]; then
     is_root && find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] && at=$(apt_offer "$package" "$arg_version") && echo "package $at"
-  elif ! is_staged "$at" && [ -z "$(find_server "$@")" ]; then
+  elif ! is_staged "$at" && ! find_server "$@"; then
     at=$(apt_offer nats-server "$arg_version") && echo "package $at"
   fi
   :
@@ -469,7 +506,7 @@ verb_stage_package() {
 # FILE -> its current size, to resume an upload, and a stamp that changes with the file
 verb_size() {
   arg_file=$1
-  with_file "$arg_file" stat -c "bytes %s${newline}stamp %d:%i:%s:%z" 2>/dev/null || echo "bytes 0"
+  if inspect "$arg_file" stat -c '%s %d:%i:%z' 2>/dev/null; then echo "bytes ${reply%% *}"; field stamp "$reply"; else echo "bytes 0"; fi
 }
 
 # FILE
@@ -485,7 +522,7 @@ verb_append() {
   arg_file=$1 arg_at=$2 arg_size=$3
   root directory "${arg_file%/*}" 755 '' || exit
   [ "$(size_of "$arg_file" || echo 0)" -eq "$arg_at" ] || fail "$arg_file: modified concurrently"
-  root append "$arg_file" || exit
+  streaming root append "$arg_file" || exit
   [ "$(size_of "$arg_file")" -ge "$arg_size" ] || fail "$arg_file: the upload is incomplete"
 }
 
@@ -522,7 +559,7 @@ verb_keep() {
   alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
   same "/proc/$arg_pid/exe" "$arg_file" && { ! is_root || ! is_shared "$arg_file"; } && exit 0
   [ -z "$arg_unit" ] || ! find_program "$arg_dir" "$arg_unit" || may_roll_back "$arg_pid" ||
-    refuse "the server runs $(program "$arg_pid"), which a rollback cannot install as $file; restart the unit"
+    refuse "the server runs $(find_program_of "$arg_pid"; echo "$reply"), which a rollback cannot install as $file; restart the unit"
   root remove "${arg_file%/*}/package" "${arg_file%/*}/package.deb" 2>/dev/null
   root keep "$arg_pid" "$arg_file"
 }
@@ -532,13 +569,12 @@ verb_context() {
   arg_pid=$1 arg_start=$2
   alive "$arg_pid" "$arg_start" && attributes "$arg_pid" || gone "$arg_pid"
   is_genuine "$arg_pid" || { [ -n "$(words_of "$arg_pid" '')" ] || gone "$arg_pid"; fail "process $arg_pid runs a setuid binary"; }
-  unit=$(unit_of "$arg_pid")
-  if [ -n "$unit" ]; then echo "unit $unit"; else outputs "$arg_pid"; fi
+  if find_unit_of "$arg_pid"; then echo "unit $unit"; else outputs "$arg_pid"; fi
   words_of "$arg_pid" 'argument '
-  at=$(peek "$arg_pid" cwd readlink) || not_inspectable "$arg_pid"
-  field directory "$at"
+  peek "$arg_pid" cwd readlink || not_inspectable "$arg_pid"
+  field directory "$reply"
   echo environment
-  peek "$arg_pid" environ cat || exit 1
+  streaming root proc "$arg_pid" environ cat || exit 1
   alive "$arg_pid" "$arg_start" || gone "$arg_pid"
 }
 
@@ -552,12 +588,17 @@ verb_found_context() {
 verb_run() {
   arg_identity=$1 arg_file=$2
   if [ -z "$arg_file" ]; then
-    as_user "$arg_identity" sh -s
+    streaming as_user "$arg_identity" sh -s
   else
     text=$(cat)
-    { printf %s "$text"; with_file "$arg_file" cat; } | as_user "$arg_identity" sh -c 'text=$(dd bs="$0" count=1 iflag=fullblock 2>/dev/null)
+    set -- sh -c 'text=$(dd bs="$0" count=1 iflag=fullblock 2>/dev/null)
       copy=$(mktemp) && cat >"$copy" && chmod 700 "$copy" && exec 4<"$copy" </dev/null && rm "$copy" || { rm -f "$copy"; exit 126; }
       eval "$text"' ${#text}
+    if is_root; then
+      choose_user "$arg_identity" && with_input "$text" streaming root run_with "$arg_file" "$words" "$@"
+    else
+      { printf %s "$text"; cat "$arg_file"; } | env -i "$@"
+    fi
   fi 2>&1
   printf '\nstatus %s\n' $?
 }
@@ -566,7 +607,7 @@ verb_run() {
 verb_execute() {
   arg_identity=$1
   shift
-  as_user "$arg_identity" env PATH="$PATH" LC_ALL=C "$@"
+  streaming as_user "$arg_identity" env PATH="$PATH" LC_ALL=C "$@"
 }
 
 # -> the variables of natsctl's user, in the format of /proc/PID/environ
@@ -579,12 +620,13 @@ verb_environment() {
 verb_changed() {
   arg_file=$1
   export TZ=UTC0
-  said=$(with_file "$arg_file" stat -Lc "time %y${newline}time %z" 2>&1) ||
-    case $said in *'No such file'* | *'Not a directory'*) echo "$arg_file: no such file" >&2; exit 2 ;; *) fail "$said" ;; esac
-  echo "$said"
+  if ! with_file "$arg_file" stat -Lc "time %y${newline}time %z" 2>/dev/null; then
+    { is_root || is_visible "$arg_file"; } && ! exists "$arg_file" && { echo "$arg_file: no such file" >&2; exit 2; }
+    fail "$arg_file: Permission denied"
+  fi
   while [ -n "$arg_file" ]; do
-    times=$(with_file "$arg_file" stat -c '%F|%z') && [ "${times%|*}" = 'symbolic link' ] && echo "time ${times#*|}"
-    times=$(with_file "$arg_file" stat -Lc '%y|%z') && [ "${times%|*}" != "${times#*|}" ] && echo "time ${times#*|}"
+    inspect "$arg_file" test -L && inspect "$arg_file" stat -c %z && field time "$reply"
+    inspect "$arg_file" stat -Lc '%y|%z' && [ "${reply%|*}" != "${reply#*|}" ] && field time "${reply#*|}"
     case $arg_file in */*) arg_file=${arg_file%/*} ;; *) arg_file= ;; esac
   done
 }
@@ -598,7 +640,7 @@ verb_own_config() {
 # ATTRIBUTES: like `run`, for a process with these attributes
 verb_try() {
   arg_attributes=$1
-  (become_root=${become_root:+$become_root timeout -s KILL 120 setsid} && launch "$arg_attributes") 2>&1
+  streaming launch root trial "$arg_attributes" 2>&1
   printf '\nstatus %s\n' $?
 }
 
@@ -606,7 +648,7 @@ verb_try() {
 verb_record() {
   arg_dir=$1 arg_pid=$2 arg_start=$3 arg_release=$4
   alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
-  echo "$arg_pid $arg_start $arg_release" | root write "$arg_dir/server" 644 ''
+  with_input "$arg_pid $arg_start $arg_release$newline" root write "$arg_dir/server" 644 ''
 }
 
 # DIR UNIT VERSION: notes the release that the node runs, and changes nothing outside DIR
@@ -633,22 +675,23 @@ verb_activate() {
 verb_install() {
   arg_dir=$1 arg_version=$2 arg_command=$3
   is_staged "$arg_dir/releases/$arg_version" || fail "$arg_dir: release $arg_version is not staged"
-  run_operator_command "$login" "$(login_environment; echo "export NATSCTL_BINARY=$(quote "$arg_dir/releases/$arg_version/nats-server")")" \
-    "$arg_command" >&2 || fail "the install command failed with exit status $?"
+  quote "$arg_dir/releases/$arg_version/nats-server"
+  aside run_operator_command "$login" "$(login_environment)${newline}export NATSCTL_BINARY=$quoted" "$arg_command" ||
+    fail "the install command failed with exit status $?"
   select_release "$arg_dir" "$arg_version"
 }
 
 # UNIT: the unit file without drop-ins
 verb_unit_file() {
   arg_unit=$1
-  at=$(systemctl show -p FragmentPath "$arg_unit") && with_file "${at#FragmentPath=}" cat || fail "unit $arg_unit not found"
+  property FragmentPath "$arg_unit" && [ -n "$value" ] && send_file "$value" cat || fail "unit $arg_unit not found"
 }
 
 # UNIT: the file to edit manually, and natsctl's drop-in
 verb_unit_files() {
   arg_unit=$1
   for at in SourcePath FragmentPath; do
-    at=$(systemctl show -p "$at" "$arg_unit") && at=${at#*=} && [ -n "$at" ] && { echo "file $at"; break; }
+    at=$(systemctl show -p "$at" -- "$arg_unit") && at=${at#*=} && [ -n "$at" ] && { echo "file $at"; break; }
   done
   at=$units/$arg_unit.d/50-natsctl.conf
   exists "$at" && echo "drop-in $at"
@@ -659,13 +702,13 @@ verb_unit_files() {
 verb_drop_in() {
   arg_unit=$1
   at=$units/$arg_unit.d/50-natsctl.conf text=$(cat)
-  if [ -n "$text" ]; then echo "$text" | operate_as "$manager" write "$at" 644 ''; else operate_as "$manager" remove "$at"; fi || exit
+  if [ -n "$text" ]; then with_input "$text$newline" operate_as "$manager" write "$at" 644 ''; else operate_as "$manager" remove "$at"; fi || exit
   systemctl daemon-reload
 }
 
 # SECONDS PROGRAM OPTION COMMAND WORD...: see op_engine
 verb_engine() {
-  root engine "$@"
+  streaming root engine "$@"
 }
 
 # PROGRAM -> what natsctl needs to know about the CLI of a container engine: the engine that it would use, which may be rootless
@@ -689,13 +732,13 @@ verb_container_ports() {
   grep -qF -e "$arg_id" "/proc/$arg_pid/cgroup" || exit 1
   cat "/proc/$arg_pid/net/tcp" "/proc/$arg_pid/net/tcp6" 2>/dev/null
   # shellcheck disable=SC2046
-  label=open sockets_in $(grep -lsF -e "$arg_id" /proc/[0-9]*/cgroup | cut -d/ -f3)
+  sockets_in open $(set +f && grep -lsF -e "$arg_id" /proc/[0-9]*/cgroup | cut -d/ -f3)
 }
 
 # FILE -> the content of a Compose file
 verb_project_file() {
   arg_file=$1
-  with_file "$arg_file" cat
+  send_file "$arg_file" cat
 }
 
 # see replace_project_file
@@ -718,7 +761,8 @@ verb_compose_owner() {
 verb_restart_container() {
   text=$(cat)
   case $text in *'# end') ;; *) fail "the restart script was truncated in transit" ;; esac
-  start_detached '' '' "restart_script=$(quote "$text")" container-job "$@"
+  quote "$text"
+  start_detached '' '' "restart_script=$quoted" container-job "$@"
 }
 
 verb_container_job() {
@@ -754,20 +798,21 @@ verb_installed() {
 verb_maintain() {
   arg_command=$1
   [ "$0" = natsctl-job ] || { run_detached '' maintain "$@"; exit; }
-  # shellcheck disable=SC2094 # it is read after the command has ended
-  at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
   if [ -z "$scope" ]; then set -- 0:0::0 "$(describe_login)"; else set -- "$login" "$(login_environment)"; fi
-  run_operator_command "$@" "cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c $(quote "$arg_command")" >&4 2>&1 5<&-
-  echo "status $?"
-  tail -n 15 <&5 | sed 's/^/output /'
+  quote "$arg_command"
+  # The output goes to a file, since a daemon that the command starts would keep a pipe open.
+  run_operator_command "$@" 'at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
+    (cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c '"$quoted"') >&4 2>&1 5<&-
+    echo "status $?"
+    tail -n 15 <&5 | tail -c 100000 | sed "s/^/output /"'
 }
 
 # UNIT: keeps it from starting. The drop-in asserts that it does not exist.
 verb_retire() {
   arg_unit=$1
   at=$units/$arg_unit.d/90-natsctl-retired.conf
-  exists "$at" || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$arg_unit")." \
-    '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | operate_as "$manager" write "$at" 644 '' || exit 1
+  exists "$at" || with_input "$(printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$arg_unit")." \
+    '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no)$newline" operate_as "$manager" write "$at" 644 '' || exit 1
   systemctl disable -- "$arg_unit" 2>/dev/null
   systemctl daemon-reload
 }
@@ -806,7 +851,7 @@ verb_signal() {
   arg_pid=$7 arg_start=$8 arg_name=$9 arg_command=${10}
   alive "$arg_pid" "$arg_start" || { echo "gone yes"; exit 0; }
   if [ -n "${arg_command}" ] && ! is_restarting "$@"; then # During a restart, it might stop the next server.
-    run_operator_command "$login" "$(login_environment)" "$arg_command" >&2 || fail "the stop command failed with exit status $?"
+    aside run_operator_command "$login" "$(login_environment)" "$arg_command" || fail "the stop command failed with exit status $?"
   else
     root signal "$arg_name" "$arg_pid" || { ! alive "$arg_pid" "$arg_start" && echo "gone yes"; }
   fi
@@ -822,24 +867,29 @@ verb_runs() {
 # DIR LINES: the end of the file to which the last server wrote its stderr
 verb_log() {
   arg_dir=$1 arg_lines=$2
-  line=$(read_context "$arg_dir" | sed -n 's/^output 2 [0-9:]* //p')
+  line=''
+  read_context "$arg_dir" && find_line 'output 2 ' "$reply" && case $value in [0-9]*\ /*) line=${value#* } ;; esac
   find_identity "$arg_dir" '' ''
   # The user could not open that file if server.log is newer.
-  { [ -n "$line" ] && as_user "$identity" sh -c '[ -f "$1" ] && ! [ "$2" -nt "$1" ] && exec tail -n "$0" -- "$1"' \
-    "$arg_lines" "$line" "$arg_dir/server.log" || with_file "$arg_dir/server.log" tail -n "$arg_lines"; } 2>/dev/null | tail -c 1000000
+  { [ -n "$line" ] && streaming as_user "$identity" sh -c '[ -f "$1" ] && ! [ "$2" -nt "$1" ] && tail -c 1000000 -- "$1" | tail -n "$0"' \
+    "$arg_lines" "$line" "$arg_dir/server.log" || send_file "$arg_dir/server.log" last "$arg_lines"; } 2>/dev/null </dev/null || :
 }
 
 # UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
 verb_log_unit() {
   arg_unit=$1 arg_lines=$2
-  at=$(journal "$arg_unit" -t nats-server -t nats-broker -n "$arg_lines" -o cat -q)
-  if [ -n "$at" ]; then echo "$at"; else journal "$arg_unit" -n "$arg_lines" -o cat -q || :; fi
+  # shellcheck disable=SC2086
+  if [ -n "$(operate_as "$manager" journal "$arg_unit" $scope -t nats-server -t nats-broker -n 1 -o short -q 2>/dev/null | head -c 1)" ]; then
+    journal "$arg_unit" -t nats-server -t nats-broker -n "$arg_lines" -o cat -q
+  else
+    journal "$arg_unit" -n "$arg_lines" -o cat -q || :
+  fi
 }
 
 # UNIT LINES FORMAT: the end of its journal, with the messages of systemd and a line between boots
 verb_journal() {
   arg_unit=$1 arg_lines=$2 arg_format=$3
-  journal "$arg_unit" -n "$arg_lines" -o "$arg_format" | tail -c 1000000
+  journal "$arg_unit" -n "$arg_lines" -o "$arg_format" || :
 }
 
 # DIR: when the kernel, process 1 and this script have started, the time, and the recorded server
@@ -847,7 +897,7 @@ verb_uptime() {
   arg_dir=$1
   grep '^btime ' /proc/stat
   printf '%s\n' "init $(start_ticks 1)" "script $(start_ticks $$)" "now $(date +%s)"
-  read_server "$arg_dir" && with_file "$arg_dir/server" stat -c "recorded %Y" && printf '%s\n' "pid $recorded" "start $recorded_start"
+  read_server "$arg_dir" && inspect "$arg_dir/server" stat -c %Y && printf '%s\n' "recorded $reply" "pid $recorded" "start $recorded_start"
   :
 }
 
@@ -859,13 +909,14 @@ verb_read() {
   if [ -n "$is_own" ] || ! is_root; then
     identity=
   elif [ -z "$identity" ]; then
-    find_identity "$arg_dir" "$(find_server "$@")" "$arg_unit"
+    find_server "$@"
+    find_identity "$arg_dir" "$found" "$arg_unit"
     if [ -z "$identity" ] && is_shared "$file"; then
       case $other_writer in user*) identity=$(identity_of_user "${other_writer#* }") ;; *) identity=65534:65534::0 ;; esac
     fi
   fi
   echo "identity $identity"
-  read_as "$identity" "$file" "$arg_bytes" "$arg_part"
+  streaming read_as "$identity" "$file" "$arg_bytes" "$arg_part"
   case $? in
     0) ;;
     2) echo "$file: file not found" >&2; exit 2 ;;
@@ -878,7 +929,7 @@ verb_read() {
 # FILE MODE OWNER: OWNER is a user ID, or empty for natsctl's user
 verb_write() {
   arg_file=$1 arg_mode=$2 arg_owner=$3
-  root write "$arg_file" "$arg_mode" "${arg_owner:-$own_user}"
+  streaming root write "$arg_file" "$arg_mode" "${arg_owner:-$own_user}"
 }
 
 # see change_files
@@ -946,17 +997,16 @@ verb_servers() {
   echo "home ${HOME-}"
   is_root || { find_existing /var/lib/natsctl && [ -w "$at" ]; } || echo "unprivileged yes"
   listening 'listener '
-  for at in /proc/[0-9]*; do
-    pid=${at#/proc/}
-    read -r name 2>/dev/null <"$at/comm" || continue
-    case $name in nats-server* | nats-broker*) ;; *) continue ;; esac
+  find_servers
+  for pid in $processes; do
     [ -n "$(start_ticks "$pid")" ] || continue
     echo "server $pid"
     words_of "$pid" "argument.$pid "
     describe_runner "$pid"
-    name=$(program "$pid") || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
-    field "program.$pid" "${name% (deleted)}"
-    field "directory.$pid" "$(peek "$pid" cwd readlink)"
+    find_program_of "$pid" || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
+    field "program.$pid" "${reply% (deleted)}"
+    peek "$pid" cwd readlink
+    field "directory.$pid" "$reply"
     sockets "$pid" "socket.$pid"
   done
   :
@@ -967,6 +1017,7 @@ perform() { # VERB WORD...
   while case $handler in *-*) ;; *) false ;; esac; do handler=${handler%%-*}_${handler#*-}; done
   command -v "$handler" >/dev/null || fail "unknown verb '$1'"
   shift
+  known_unit=''
   check_directory
   "$handler" "$@"
 }

@@ -1,18 +1,14 @@
 # Functions that record the attributes of a server process, and start another one with them (server_context.h). They precede
 # host_script.sh, whose helpers they use.
 
-# The echo of dash would turn a backslash and an "n" in a name into a line end.
-echo() { printf '%s\n' "$*"; }
-newline='
-'
-
 # PID: sets `user`, `group`, `groups` and `capabilities`, and all four as `identity`: "101:102:102,110:0000000000000400". Anybody can
 # give a process more privileges than its owner has, with a user namespace or with a program that is setuid or has capabilities. Those do
 # not count, apart from the right to listen on low ports. `permitted` has the capabilities with them.
 read_identity() {
   user=
-  while read -r key first rest; do
-    case $key in
+  is_number "$1" || return 1
+  while read -r heading first rest; do
+    case $heading in
       Uid:) user=$first ;;
       Gid:) group=$first ;;
       Groups:) groups=$first; for first in $rest; do groups=$groups,$first; done ;;
@@ -54,26 +50,25 @@ attributes() {
     }
     FILENAME ~ /oom_score_adj$/ { print "oom_score_adj", $1 }
     FILENAME ~ /cgroup$/ { print "cgroup", $0 }
-    FILENAME ~ /stat$/ && NF > 40 {
+    FILENAME ~ /stat$/ && NF > 40 && /\) / {
       sub(/.*\) /, "")
       print "nice", $17
       print "scheduler", $39, $38
     }' "/proc/$1/status" "/proc/$1/limits" "/proc/$1/oom_score_adj" "/proc/$1/cgroup" "/proc/$1/stat"
-  echo "io $(ionice -p "$1" 2>/dev/null)"
+  echo "io $(exec ionice -p "$1" 2>/dev/null)"
   # Ignores the mount namespace: a private /tmp does not make a container, but another root directory does.
   stat -Lc 'namespace %d:%i' "/proc/$1/ns/net" "/proc/$1/ns/pid" "/proc/$1/ns/user" "/proc/$1/root/" 2>/dev/null || ! is_root ||
-    for entry in ns/net ns/pid ns/user root/; do peek "$1" $entry stat -Lc 'namespace %d:%i' 2>/dev/null; done
+    for entry in ns/net ns/pid ns/user root/; do peek "$1" $entry stat -Lc 'namespace %d:%i' 2>/dev/null && echo "$reply"; done
   :
 }
 
-capability_words() { # 400 -> -all,+cap_10
+capability_words() { # 400: sets `words` to -all,+cap_10
   words=-all
   bit=0
   while [ $((0x$1 >> bit)) != 0 ]; do
     [ $((0x$1 >> bit & 1)) = 0 ] || words=$words,+cap_$bit
     bit=$((bit + 1))
   done
-  echo "$words"
 }
 
 # LINE OWN: true for a line of /proc/PID/cgroup that names another login session of natsctl's user, which only root could join. It is
@@ -83,10 +78,13 @@ is_equivalent_session() {
   case $2 in *"$newline${1%/*}"/*) ! is_root && loginctl show-session -p KillUserProcesses 2>/dev/null | grep -q '=no$' ;; *) false ;; esac
 }
 
-# ATTRIBUTES: replaces this shell with a process that has these attributes, and runs the script on stdin. Without a user, it belongs to
-# natsctl's. Prints "lost NAME VALUE" for attributes that cannot be set.
+# FUNCTION KIND ATTRIBUTES: calls `root` or `spawn` to start a process that has these attributes, and runs the input as a script. Without a
+# user, it belongs to natsctl's. See op_start for KIND. Prints "lost NAME VALUE" for attributes that cannot be set.
 launch() {
-  own=$newline$(attributes $$)$newline
+  starter=$1 session=$2 parent=$$
+  shift 2
+  ! is_root || parent=$PPID
+  own=$newline$(given='' route='' && attributes "$parent")$newline
   available=${own#*"${newline}bounding "}
   available=${available%%"$newline"*}
   user='' group='' groups='' capabilities=0 bounding=$available differs='' rest=$1$newline
@@ -110,12 +108,15 @@ launch() {
   done
   if ! is_root; then
     [ -z "$differs" ] || echo "lost user $user:$group:$groups:$capabilities"
-    exec_root start '' '' "$@"
+    [ "$session" != trial ] || session='command' # natsctl can end it
+    "$starter" start "$session" '' '' "$@"
+    return
   fi
   identity=${user:+$user:$group:$groups:$capabilities}
   # A program that root starts has the whole bounding set, and setpriv ignores the capabilities that are not available.
   [ "$user" != 0 ] || bounding=$capabilities
   [ $((0x$bounding & ~0x$available)) = 0 ] || echo "lost $([ "$user" = 0 ] && echo capabilities || echo bounding) $bounding"
-  [ "$bounding" != "$available" ] || bounding=
-  exec_root start "$(for_root "${identity:-$login}")" "${bounding:+$(capability_words "$bounding")}" "$@"
+  if [ "$bounding" = "$available" ]; then bounding=''; else capability_words "$bounding" && bounding=$words; fi
+  for_root "${identity:-$login}"
+  "$starter" start "$session" "$words" "$bounding" "$@"
 }

@@ -3,34 +3,41 @@
 #
 # A mistake here cannot make root follow another user's path or install another user's file, since root.sh checks both again.
 
-is_root() { [ "$self" = $worker ]; } # whether natsctl has root; the script itself never runs as root
+for_root() { capability_words "${1##*:}"; words=${1%:*}:$words; } # IDENTITY: sets `words` to the same in the format of root.sh
 
-# OPERATION WORD...: performs an operation of root.sh, as root if natsctl has root. exec_root replaces the shell.
-exec_root() { exec $become_root sh -c "$root_script" natsctl-root "$@"; }
-root() (exec_root "$@")
+# IDENTITY: sets `words` like for_root. The identity "own" is the operator's. An empty one is unknown, and root refuses to guess it (I34).
+choose_user() {
+  case $1 in '') echo "the server's user is unknown" >&2; return 3 ;; own) for_root "$login" ;; *) for_root "$1" ;; esac
+}
 
-for_root() { echo "${1%:*}:$(capability_words "${1##*:}")"; } # IDENTITY -> the same in the format of root.sh
+# IDENTITY COMMAND...: runs the command as that user, without natsctl's environment, directory and terminal. Its output is opaque. Without
+# root, there is no other user to become.
+as_user() {
+  if is_root; then
+    choose_user "$1" && shift && root run "$words" "$@"
+  elif shift && [ -n "$given" ]; then
+    printf %s "$given" | env -i "$@"
+  else
+    env -i "$@"
+  fi
+}
 
-# IDENTITY COMMAND...: runs the command as that user, without natsctl's environment, directory and terminal. The identity "own" is the
-# operator's. An empty identity is unknown, and root refuses to guess it (I34). Without root, there is no other user to become.
-as_user() (
-  identity=$1
-  shift
-  is_root || exec env -i "$@"
-  case $identity in '') refuse "the server's user is unknown" ;; own) identity=$login ;; esac
-  exec_root run "$(for_root "$identity")" "$@" )
-
-# IDENTITY OPERATION WORD...: performs an operation of root.sh as that user
-operate_as() (
-  identity=$1
-  shift
-  is_root && [ "${identity%%:*}" != 0 ] || exec_root "$@"
-  as_user "$identity" env PATH="$PATH" LC_ALL=C XDG_RUNTIME_DIR="/run/user/${identity%%:*}" sh -c "$root_script" natsctl "$@" )
+# FUNCTION IDENTITY OPERATION WORD...: calls `root` or `ask`, so that this user performs the operation
+call_as() {
+  if is_root && [ "${2%%:*}" != 0 ]; then
+    choose_user "$2" && caller=$1 && shift 2 && "$caller" as "$words" "$@"
+  else
+    caller=$1 && shift 2 && "$caller" "$@"
+  fi
+}
+operate_as() { call_as root "$@"; } # IDENTITY OPERATION WORD...
 
 # IDENTITY ENVIRONMENT COMMAND: runs a shell command of the operator, who is root or natsctl's user. ENVIRONMENT is a script.
 run_operator_command() {
-  is_root || set -- '' "$2" "$3"
-  printf '%s\nexec sh -c %s\n' "$2" "$(quote "$3")" | root start "${1:+$(for_root "$1")}" ''
+  words=''
+  ! is_root || for_root "$1"
+  quote "$3"
+  with_input "$2${newline}exec sh -c $quoted$newline" root start command "$words" ''
 }
 
 # -> a script that restores the environment that natsctl's user had at the start of the host script
@@ -40,17 +47,18 @@ login_environment() (
   [ -n "$LC_ALL" ] || unset LC_ALL
   describe_login )
 
-# PID ENTRY COMMAND OPTION...: runs the command on that entry of /proc/PID. The user of the process controls the result.
-peek() (
-  is_root && exec_root proc "$@"
-  path=/proc/$1/$2
-  shift 2
-  exec "$@" "$path" )
+# PID ENTRY COMMAND OPTION...: runs the command on that entry of /proc/PID, and sets `reply`. The kernel formats the output of stat. The user
+# of the process chooses the names of its files, which are opaque.
+peek() {
+  is_number "$1" || return 1
+  is_root && { ask proc "$@"; return; }
+  reply=$(path=/proc/$1/$2 && shift 2 && exec "$@" "$path")
+}
 
 # PATH: sets `writers` to the other users who can redirect it, and `editors` to those who can modify the file; see root.sh. Sets
 # `is_vacant` if anybody can create the path. Returns whether there are writers.
 find_writers() {
-  writers=$(root writers "$1" 2>/dev/null) || writers=' everybody//'
+  ask writers "$1" 2>/dev/null && writers=$reply || writers=' everybody//'
   editors=${writers#*/} writers=${writers%%/*} is_vacant=''
   case $editors in */missing-exposed) is_vacant=yes ;; */exposed) writers="$writers everybody" ;; esac
   editors=${editors%/*}
@@ -63,7 +71,7 @@ is_shared() {
   find_writers "$1"
   for other_writer in $writers $editors; do
     is_root || [ "$other_writer" != "group:$own_group" ] || continue
-    other_writer=$(echo "$other_writer" | tr : ' ')
+    case $other_writer in *:*) other_writer="${other_writer%:*} ${other_writer#*:}" ;; esac
     return 0
   done
   return 1
@@ -73,15 +81,17 @@ is_shared() {
 # `chmod_command` to the command that changes this if only groups can, since anything else needs a closer look.
 describe_shared_parts() {
   shared_parts='' chmod_command='sudo chmod g-w'
+  case $1 in *"$newline"*) shared_parts="${1%/*} (everybody)" chmod_command=''; return ;; esac
   while read -r line; do
     part=/${line#*/} names=''
+    case ${line%%/*} in *[!a-z0-9:\ ]*) continue ;; esac # the rest of a name with a line end
     for entry in ${line%%/*}; do
       case $entry in user:*) database=passwd ;; *) database=group ;; esac
       case $entry in *:*) entry="${entry%:*} $({ getent $database -- "${entry#*:}" || echo "${entry#*:}"; } | cut -d: -f1)" ;; esac
       names=${names:+$names, }$entry
     done
     [ -n "$names" ] && shared_parts="${shared_parts:+$shared_parts, }$part ($names)" || continue
-    case $part in *[!A-Za-z0-9/._-]*) part=$(quote "$part") ;; esac
+    case $part in *[!A-Za-z0-9/._-]*) quote "$part"; part=$quoted ;; esac
     chmod_command="$chmod_command $part"
   done <<END
 $(root writers "$1" parts 2>/dev/null | awk '!seen[$0]++')
@@ -114,12 +124,20 @@ has_acl() { # PATH: true if a visible part of it has one
   set -- "$1/"
   while [ -n "$1" ]; do set -- "${1%/*}" "$@"; done
   # shellcheck disable=SC2010
-  ls -ldLn -- "$@" | grep -q '^.....w....+'
+  ls -ldLnq -- "$@" | grep -q '^.....w....+'
 }
 
-owner_of() { if find_writers "$1"; then only_writer "$1" "$writers" || echo 0; else echo 0; fi; } # PATH -> who acts on it; root may refuse
+# PATH: sets `path_owner` to who acts on it; root may refuse
+find_owner() { find_writers "$1" && path_owner=$(only_writer "$1" "$writers") || path_owner=0; }
 
-is_visible() { [ -r "$1" ] || { find_existing "$1"; [ "$at" != "$1" ] && [ -x "$at" ]; }; } # PATH: readable, or known to be missing
+is_visible() { # PATH: readable, or known to be missing
+  [ ! -r "$1" ] || return 0
+  set -- "$1" "${at-}" # Callers of `inspect` keep paths in `at`.
+  find_existing "$1"
+  set -- "$1" "$2" "$at"
+  at=$2
+  [ "$3" != "$1" ] && [ -x "$3" ]
+}
 
 # PATH: sets `seen` to a name of it that works even if the worker cannot enter the parents of the node's directory, such as /root
 locate() {
@@ -127,25 +145,55 @@ locate() {
   case $view:$1/ in ?*:"${node_directory:-//}"/*) seen=$view${1#"$node_directory"} ;; esac
 }
 
-# PATH COMMAND OPTION...: runs a command of op_inspect on the path. If the worker has no access, root or the owner of the path does.
-with_file() (
-  path=$1 seen=$1
+# PATH COMMAND OPTION...: sets `path_owner` to who runs that command of op_inspect, or to nothing if the worker does, on the path `seen`
+choose_reader() {
+  seen=$1 path_owner=''
+  case "$2 ${3-}" in 'readlink -'* | 'ls -'*R* | 'binaries ') ;; *) locate "$1" ;; esac # These print the path.
+  ! is_root || is_visible "$seen" && return
+  case $1/ in "${node_directory:-//}"/*) path_owner=0 ;; *) path_owner=$(find_owner "$1" && echo "$path_owner") ;; esac
+}
+
+inspect_seen() { # COMMAND OPTION...: may replace the shell
+  case $1 in attributes | binaries | field | last) exec sh -c "$root_script" natsctl inspect "$seen" "$@" ;; *) exec "$@" "$seen" ;; esac
+}
+
+# IDENTITY PATH COMMAND OPTION...: runs a command of op_inspect as that user. Sets `reply` to its output, and fails unless that has the
+# right type: the user can write anything to the output of its own process.
+inspect_as() {
+  call_as ask "$1" inspect "$2" "$3" ${4+"$4"} ${5+"$5"} && has_type_of "$3" ${4+"$4"} ${5+"$5"} || { reply=''; return 1; }
+}
+
+# PATH COMMAND OPTION...: the same as the worker. If that has no access, root or the owner of the path runs the command.
+inspect() {
+  reply=''
+  case $1 in /*) ;; *) set -- "$PWD/$1" "$2" ${3+"$3"} ${4+"$4"} ;; esac
+  choose_reader "$@"
+  [ -z "$path_owner" ] || { inspect_as "$path_owner" "$@"; return; }
   shift
-  case $* in 'readlink -'* | 'ls -'*R* | binaries) ;; *) locate "$path" ;; esac # These print the path.
-  if ! is_root || is_visible "$seen"; then
-    case $1 in binaries) exec sh -c "$root_script" natsctl inspect "$seen" "$@" ;; test) "$@" "$seen"; exit ;; esac
-    exec "$@" "$seen"
-  fi
-  case $path/ in "${node_directory:-//}"/*) exec_root inspect "$path" "$@" ;; esac
-  operate_as "$(owner_of "$path")" inspect "$path" "$@" )
+  case $1 in test) "$@" "$seen"; return ;; readlink) [ $# -gt 1 ] || [ -L "$seen" ] || return 1 ;; esac
+  reply=$(inspect_seen "$@") && has_type_of "$@" || { reply=''; return 1; }
+}
 
-exists() { locate "$1" && [ -e "$seen" ] || { is_root && with_file "$1" test -e 2>/dev/null; }; } # PATH
+with_file() { inspect "$@"; print_reply $?; } # PATH COMMAND OPTION...: like `inspect`, but prints the output
 
-# DIR: only root or natsctl's user can have written the context, even if somebody else has just created DIR.
-read_context() { root inspect "$1/context" cat 2>/dev/null | sed '/^environment$/,$d'; }
+send_file() { # PATH COMMAND OPTION...: the same for output that goes to natsctl as it is
+  choose_reader "$@"
+  if [ -n "$path_owner" ]; then streaming operate_as "$path_owner" inspect "$@"; else (shift && inspect_seen "$@"); fi
+}
+
+exists() { [ -n "$1" ] && { locate "$1" && [ -e "$seen" ] || { is_root && inspect "$1" test -e 2>/dev/null; }; }; } # PATH
+
+# DIR: sets `reply` to the attributes of its context. Only root or natsctl's user can have written them, even if somebody else has just
+# created DIR.
+read_context() { reply='' && exists "$1/context" && ask inspect "$1/context" attributes 2>/dev/null; }
+
+find_line() { # PREFIX TEXT: sets `value` to the rest of its first line with that prefix
+  value=$newline$2
+  case $value in *"$newline$1"*) value=${value#*"$newline$1"} value=${value%%"$newline"*} ;; *) value=''; false ;; esac
+}
 
 # PID, after read_identity: false for a program like sudo, which is root but has the environment of the user who has started it
-is_genuine() { [ "$user" != 0 ] || ! is_root || case $(peek "$1" exe stat -Lc %A 2>/dev/null) in -??[sS]* | '') false ;; esac; }
+is_genuine() { [ "$user" != 0 ] || ! is_root || { peek "$1" exe stat -Lc %A 2>/dev/null && case $reply in -??[sS]*) false ;; esac; }; }
 
 # PID, after read_identity: true if natsctl is starting it, and it has not switched to its user yet
 is_start_script() { [ "$user" = $worker ] || { [ "$user" = 0 ] && grep -qszxE 'natsctl-(root|start)' "/proc/$1/cmdline"; }; }
@@ -156,22 +204,26 @@ identity_of_user() { # NAME or ID, and further group IDs
   echo "$1:$2:$(echo "$3" | tr -s ' \n' , | sed 's/^,//; s/,$//'):0"
 } 2>/dev/null
 
-# DIR UNIT -> the user of the unit's next server. Without User=, a wrapper may drop privileges, so a recorded context takes precedence.
+# DIR UNIT: sets `user` to that of the unit's next server. Without User=, a wrapper may drop privileges, so a recorded context takes precedence.
 # An empty answer from systemd means root only if systemd knows the unit.
-unit_user() { property User "$2" | grep . || { ! exists "$1/context" && [ "$(property LoadState "$2")" = loaded ] && echo 0; }; }
+find_unit_user() {
+  property User "$2" && user=$value
+  [ -n "$user" ] || { ! exists "$1/context" && property LoadState "$2" && [ "$value" = loaded ] && user=0; }
+}
 
 # DIR PID UNIT: sets `identity` to that of the running server, else to that of its next start. It is empty if that is unknown.
 find_identity() {
   [ -n "$2" ] && read_identity "$2" 2>/dev/null && is_genuine "$2" && ! is_start_script "$2" && return
-  identity=
+  identity='' user=''
   if [ -n "$scope" ]; then
     identity=$login
-  elif [ -n "$3" ] && user=$(unit_user "$1" "$3"); then
-    # shellcheck disable=SC2046
-    identity=$(identity_of_user "$user" $(group_ids $(property Group "$3") $(property SupplementaryGroups "$3")))
-  elif [ -n "$1" ] && exists "$1/context"; then
-    identity=$(read_context "$1" | awk '{ is[$1] = $2 }
-      END { if ("user" in is) print is["user"] ":" is["group"] ":" is["groups"] ":" is["capabilities"] }')
+  elif [ -n "$3" ] && find_unit_user "$1" "$3"; then
+    property Group "$3" && groups=$value && property SupplementaryGroups "$3"
+    # shellcheck disable=SC2046,SC2086
+    identity=$(identity_of_user "$user" $(group_ids $groups $value))
+  elif [ -n "$1" ] && read_context "$1" && find_line 'user ' "$reply"; then
+    identity=$value
+    for name in group groups capabilities; do find_line "$name " "$reply"; identity=$identity:$value; done
   fi
 }
 

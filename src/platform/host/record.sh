@@ -13,12 +13,13 @@ revision=$1 user=$2 name=$3 address=$4 group=$5 worker=$6
 
 fail() { echo "$*" >&2; exit 1; }
 
-# FIND_ARGUMENT... -> those of the directories that belong to somebody who controls the server
-trusted() { find "$@" -type d ! -perm -002 \( -user "$worker" -o -user "$user" ${group:+-o -group "$group"} \) 2>/dev/null; }
+# FIND_ARGUMENT... -> those of the directories that belong to somebody who controls the server. It replaces the shell.
+trusted() { exec find "$@" -type d ! -perm -002 \( -user "$worker" -o -user "$user" ${group:+-o -group "$group"} \) 2>/dev/null; }
 
-directories() { # [FIND_TEST...]
+find_directories() { # [FIND_TEST...]: sets `directories`
   [ "$address" = any ] && pattern='*' || pattern=$address
-  trusted /var/tmp/ -maxdepth 1 \( -name "$name@$pattern.*" -o -name "$name@any.*" \) ! -name '*[!A-Za-z0-9@._-]*' "$@" | sort
+  directories=$(trusted /var/tmp/ -maxdepth 1 \( -name "$name@$pattern.*" -o -name "$name@any.*" \) ! -name '*[!A-Za-z0-9@._-]*' "$@")
+  case $directories in /var/tmp/*/var/tmp/*) directories=$(echo "$directories" | sort) ;; esac
 }
 
 # Replaces the file `record` of the working directory with stdin.
@@ -27,7 +28,7 @@ write_record() {
   case $text in *natsctl-end) text=${text%?natsctl-end} ;; *) fail "the run record was truncated in transit" ;; esac
   if [ -z "$text" ]; then
     rm -f record record.new || exit 1
-  elif printf %s "$text" | cat >record.new && sync record.new; then
+  elif { printf %s "$text" 2>/dev/null >record.new || printf %s "$text" | cat >record.new; } && sync record.new; then # cat names the cause.
     mv -f record.new record || exit 1
   else # On a full disk, a lease can still be renewed within the blocks that it has.
     rm -f record.new
@@ -62,7 +63,8 @@ access() { # DIRECTORY
     [ "$(sha256sum <record)" = "$revision  -" ] || exit 5
   else
     # Of two writers who have each made a directory, at least one sees that of the other.
-    [ "$(directories)" = "$1" ] || exit 6
+    find_directories
+    [ "$directories" = "$1" ] || exit 6
     [ -z "$revision" ] || exit 5
   fi
   write_record
@@ -70,11 +72,12 @@ access() { # DIRECTORY
 
 cd / || exit 1
 case $revision in
-  find) directories -user "$user"; exit ;;
-  any) worker=$user revision=; for directory in $(directories); do rm -rf "$directory"; done ;;
+  find) find_directories -user "$user"; printf %s "$directories"; exit ;;
+  any) worker=$user revision=''; find_directories; for directory in $directories; do rm -rf "$directory"; done ;;
 esac
-for directory in $(directories -user "$worker") ''; do break; done
-[ -n "$directory" ] || for directory in $(directories); do [ ! -e "$directory/record" ] || break; done
+find_directories -user "$worker"
+for directory in $directories ''; do break; done
+[ -n "$directory" ] || { find_directories; for directory in $directories; do [ ! -e "$directory/record" ] || break; done; }
 if [ -z "$directory" ]; then
   case $revision in read) exit 0 ;; ?*) exit 5 ;; esac
   directory=$(mktemp -d "/var/tmp/$name@$address.XXXXXX") || exit 1

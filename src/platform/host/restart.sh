@@ -6,14 +6,26 @@
 
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 
-within() { # SECONDS PAUSE COMMAND...: repeats the command until it succeeds
+# PID SECONDS: pauses for at most that time, and not much longer than the process runs. tail saves many sleeps, but takes a zombie for a running
+# process, so this is only for a child of systemd, which leaves none. BusyBox has no --pid.
+pause_while_running() {
+  start_ticks "$1" >/dev/null
+  # shellcheck disable=SC2086
+  set -- "$1" "$2" ${stat##*) }
+  [ -n "$ticks" ] && read -r process_name 2>/dev/null <"/proc/$4/comm" && [ "$process_name" = systemd ] || { sleep 0.05; return; }
+  timeout "$2" tail --pid="$1" -s 0.02 -f /dev/null 2>/dev/null
+  case $? in 0 | 124) ;; *) sleep 0.05 ;; esac
+}
+
+# SECONDS PAUSE COMMAND...: repeats the command until it succeeds. PAUSE is a number of seconds, or "exit:PID".
+within() {
   read_clock
   deadline=$((now + $1)) pause=$2
   shift 2
   until "$@"; do
     read_clock
     [ "$now" -le "$deadline" ] || return 1
-    sleep "$pause"
+    case $pause in exit:*) pause_while_running "${pause#*:}" $((deadline - now + 1)) ;; *) sleep "$pause" ;; esac
   done
 }
 
@@ -27,41 +39,46 @@ has_exited() {
 
 wait_for_job() { ! exists "$1/lock" || root inspect "$1/lock" unlocked; } # DIR
 
-# LOCK LOG VERB WORD...: replaces this shell with the verb, in a session of its own; see op_job. stdin is the script.
-exec_job() {
-  lock=$1 log=$2
-  shift 2
-  exec_root job "$scope" "$lock" "$log" sh -c 'script=$(cat); eval "$script"' natsctl-job "job${scope:+,user}" '' "$@"
+# OPERATION LOCK LOG TEXT VERB WORD...: runs the verb in a session of its own; see op_job. TEXT is shell code that precedes the script, and
+# may contain secrets.
+run_in_job() {
+  operation=$1 lock=$2 log=$3 text=$4$newline$script
+  shift 4
+  with_input "$text" root "$operation" "$scope" "$lock" "$log" sh -c 'script=$(cat); eval "$script"' natsctl-job "job${scope:+,user}" '' "$@"
 }
 
 # LOCK VERB WORD...: runs the verb to its end, even if natsctl exits
-run_detached() {
-  lock=$1
-  shift
-  printf %s "$script" | exec_job "$lock" '' "$@"
-}
+run_detached() { lock=$1 && shift && run_in_job job "$lock" '' '' "$@"; }
 
-# LOCK LOG TEXT VERB WORD...: starts the verb in the background, and prints its output until it closes stdout. TEXT is shell code that
-# precedes the script, and may contain secrets.
-start_detached() {
-  lock=$1 log=$2 text=$3$newline$script
-  shift 3
-  printf %s "$(printf %s "$text" 2>&- | exec_job "$lock" "$log" "$@" 2>&1 &)"
+# LOCK LOG TEXT VERB WORD...: starts the verb in the background, and prints its output until it closes stdout
+start_detached() { printf %s "$(run_in_job detached_job "$@" 2>&1)"; }
+
+# PREFIX...: sets `processes` to the PIDs whose names begin with one of them. A process can have any name.
+find_processes() {
+  processes=''
+  set +f
+  for process in /proc/[0-9]*; do
+    read -r process_name 2>/dev/null <"$process/comm" || continue
+    for prefix; do case $process_name in "$prefix"*) processes="$processes ${process#/proc/}" ;; esac; done
+  done
+  set -f
 }
+find_servers() { find_processes nats-server nats-broker; }
 
 # NODE MONITOR_PORT PID: true if a job has not started the next server yet. PID is the node's server, if one is found. Sets `job`, and
 # `stopped` to the process that it stops.
 is_restarting() {
-  jobs=$(grep -lsx "restart/$2" /proc/[0-9]*/comm)
-  for job in $jobs; do
-    job=${job%/comm}
-    { read -r stopped && read -r job_directory; } <<END || continue
-$(tr '\n\0' ' \n' 2>/dev/null <"$job/cmdline" | tail -n +8)
-END
-    [ "$job/net/tcp" -ef /proc/net/tcp ] && job_user=$(user_of "${job#/proc/}" 2>/dev/null) || continue
+  find_processes "restart/$2"
+  for job in $processes; do
+    job=/proc/$job
+    read -r name 2>/dev/null <"$job/comm" && [ "$name" = "restart/$2" ] && [ "$job/net/tcp" -ef /proc/net/tcp ] &&
+      find_user "${job#/proc/}" && job_user=$user || continue
     # Anybody can give a process that name. In lame duck mode, only the monitoring port shows the server's user.
     [ "$job_user" = $worker ] || [ "$job_user" = "$own_user" ] ||
-      grep -qsE " $job_user +0 $(listener "$6" "$3" | grep . || echo none) " /proc/net/tcp /proc/net/tcp6 || continue
+      { find_listener "$6" "$3" && grep -qsE " $job_user +0 $inode " /proc/net/tcp /proc/net/tcp6; } || continue
+    { for _ in 1 2 3 4 5 6 7; do read -r _; done; read -r stopped && read -r job_directory; } <<END && is_number "$stopped" || continue
+$(exec tr '\n\0' ' \n' 2>/dev/null <"$job/cmdline")
+END
     if [ "$job_directory" = "$1" ]; then
       has_successor "$1" || is_in_start_post "$5" "${7:-$stopped}" || return 0
     elif [ "${7:-$stopped}" = "$stopped" ]; then
@@ -76,9 +93,7 @@ has_successor() { # DIR: true if the recorded server runs, and is not the proces
 }
 
 # UNIT PID: true if the unit's next server is running, although `systemctl start` still waits for ExecStartPost
-is_in_start_post() { [ -n "$1" ] && [ "$2" != "$stopped" ] && [ "$(property SubState "$1")" = start-post ]; }
-
-server_pids() { grep -lsE '^nats-(server|broker)' /proc/[0-9]*/comm | cut -d/ -f3; }
+is_in_start_post() { [ -n "$1" ] && [ "$2" != "$stopped" ] && property SubState "$1" && [ "$value" = start-post ]; }
 
 listeners_of() { # PID -> its lines of `listening`
   { sockets "$1" socket; listening; } | awk '$1 == "socket" { own[$2]; next } $2 in own'
@@ -86,18 +101,19 @@ listeners_of() { # PID -> its lines of `listening`
 
 # NODE MONITOR_PORT: like find_server, but also finds a server that is recovering its store, and so listens only on its monitoring port
 find_any_server() {
-  found=$(find_server "$@")
-  [ -z "$found$5" ] && [ "$2" != 0 ] && inode=$(listener "$6" "$3") && [ -n "$inode" ] || { echo "$found"; return; }
-  for found in $(server_pids); do
-    [ "$(listeners_of "$found" | cut -d' ' -f2)" != "$inode" ] || { echo "$found"; return; }
+  find_server "$@"
+  [ -z "$found$5" ] && [ "$2" != 0 ] && find_listener "$6" "$3" && find_servers || return 0
+  for found in $processes ''; do
+    [ -z "$found" ] || [ "$(listeners_of "$found" | cut -d' ' -f2)" = "$inode" ] && break
   done
 }
 
 observe() { # NODE MONITOR_PORT: sets `pid` to the node's server, and returns whether it is being restarted
-  pid=$(find_any_server "$@")
+  read_unit "$5" && find_any_server "$@"
+  pid=$found
   is_restarting "$1" "$2" "$3" "$4" "$5" "$6" "$pid" && return
   start_ticks "${pid:-0}" >/dev/null
-  [ -n "$ticks" ] || pid=$(find_any_server "$@") # A job may have ended just now.
+  [ -n "$ticks" ] || { read_unit "$5" && find_any_server "$@"; pid=$found; } # A job may have ended just now.
   return 1
 }
 
@@ -107,12 +123,13 @@ has_job_ended() { [ ! -e "$job/net/tcp" ] || has_successor "$1"; } # DIR, after 
 # prints the server and the error of the last job.
 report_start() {
   while observe "$@"; do
-    within 1 0.05 has_job_ended "$1" && continue
+    within 1 "exit:$stopped" has_job_ended "$1" && continue
     echo "restarting yes"
-    [ -z "$(start_ticks "$stopped")" ] || echo "stopping yes"
+    start_ticks "$stopped" >/dev/null
+    [ -z "$ticks" ] || echo "stopping yes"
     return
   done
-  [ -z "$pid" ] || printf '%s\n' "pid $pid" "start $(start_ticks "$pid")"
+  [ -z "$pid" ] || { start_ticks "$pid" >/dev/null; printf '%s\n' "pid $pid" "start $ticks"; }
   ! exists "$1/job.failed" || with_file "$1/job.failed" tail -n 5 | sed 's/^/failure /'
 }
 
@@ -127,6 +144,7 @@ report_start() {
 begin_job() {
   dir=$1 port=$2 host=$3 pid_file=$4 unit=$5 monitor_port=$6 old=$7 lock='' log='' text=''
   [ "$old" = 0 ] || alive "$7" "$8" || { echo "process $7 is no longer running" >&2; exit 2; }
+  read_unit "$unit"
   if is_restarting "$@" && [ "$stopped" = "$old" ]; then
     [ "$old" = 0 ] || [ "$9" != INT ] || root signal INT "$old" || :
     return
@@ -139,7 +157,8 @@ begin_job() {
     case $text in *'# end') ;; *) fail "the start script was truncated in transit" ;; esac
   fi
   shift 7
-  taken=$(start_detached "$lock" "$log" "start_script=$(quote "$text")" job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$@")
+  quote "$text"
+  taken=$(run_in_job detached_job "$lock" "$log" "start_script=$quoted" job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$@" 2>&1)
   [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $taken$([ -z "$log" ] || with_file "$log" tail -n 3)"
 }
 
@@ -149,7 +168,7 @@ run_job() { # PID NODE MONITOR_PORT START SIGNAL SECONDS USER ATTRIBUTES KIND WO
   old=$1 dir=$2 port=$3 host=$4 pid_file=$5 unit=$6 monitor_port=$7 old_start=$8 signal=$9
   seconds=${10} expected_user=${11} next_attributes=${12} kind=${13} stop='' node_directory=$2
   shift 13
-  cd / && printf 'restart/%s' "$port" >/proc/self/comm || exit 1
+  cd / && printf 'restart/%s' "$port" >"/proc/$$/task/$$/comm" || exit 1
   [ "$kind $signal" != 'command INT' ] || stop=$1
   [ "$old" = 0 ] || [ -n "$stop" ] || has_exited "$old" "$old_start" || root signal "$signal" "$old" || exit 1
   (echo taken) # natsctl may be gone, and then this gets SIGPIPE.
@@ -160,14 +179,15 @@ run_job() { # PID NODE MONITOR_PORT START SIGNAL SECONDS USER ATTRIBUTES KIND WO
   [ "$kind" != unit ] || { { [ "$1" = reboot ] && reboot_host "$unit"; } || start_unit "$unit"; return; }
   flock 9
   ! exists "$dir/job.failed" || root remove "$dir/job.failed"
-  release=$(with_file "$dir/current" readlink) || fail "$dir has no active release"
+  inspect "$dir/current" readlink && release=$reply || fail "$dir has no active release"
   if [ "$kind" = command ]; then start_by_command; else start_process "$@"; fi
 }
 
 end_server() {
-  [ -z "$stop" ] || run_operator_command "$login" "$(login_environment)" "timeout $seconds sh -c $(quote "$stop")" ||
+  quote "$stop"
+  [ -z "$stop" ] || aside run_operator_command "$login" "$(login_environment)" "timeout $seconds sh -c $quoted" ||
     has_exited "$old" "$old_start" || root signal INT "$old"
-  until within "$seconds" 0.05 has_exited "$old" "$old_start"; do
+  until within "$seconds" "exit:$old" has_exited "$old" "$old_start"; do
     case $signal in KILL) fail "process $old did not exit" ;; INT) signal=KILL seconds=600 ;; *) signal=INT seconds=10 ;; esac
     root signal "$signal" "$old"
   done
@@ -175,8 +195,8 @@ end_server() {
   [ "$kind" = process ] || within 10 0.02 test ! -e "/proc/$old"
 }
 
-has_server() { server=$(find_any_server "$dir" "$port" "$host" "$pid_file" '' "$monitor_port") && [ -n "$server" ]; }
-has_stopped() { [ "$(property ActiveState "$1")" != deactivating ]; } # UNIT
+has_server() { find_any_server "$dir" "$port" "$host" "$pid_file" '' "$monitor_port"; server=$found; [ -n "$server" ]; }
+has_stopped() { read_unit "$1"; property ActiveState "$1"; [ "$value" != deactivating ]; } # UNIT
 
 # UNIT: the pause lets natsctl see the exit of the server. The job stays until the shutdown ends it, since the restart is not over.
 reboot_host() { systemctl stop -- "$1" && sleep 1 && systemctl reboot && sleep 600; }
@@ -184,26 +204,28 @@ reboot_host() { systemctl stop -- "$1" && sleep 1 && systemctl reboot && sleep 6
 start_unit() { # UNIT
   within 20 0.05 has_stopped "$1"
   # `start` would wait for RestartSec, and `restart` might stop a server that systemd has just started.
-  case $(systemctl show -p SubState,RestartUSec -- "$1" | sort | tr '\n' ' ') in
+  property RestartUSec "$1" && delay=$value && property SubState "$1"
+  case "=$delay =$value " in
     *[mu]s\ * | *=0\ *) how=start ;;
     *=auto-restart\ ) how=restart ;;
     *) how=start ;;
   esac
   start_error=$(systemctl $how -- "$1" 2>&1) && return
   # A failed unit may have hit its start limit. Any other is waiting for RestartSec again.
-  [ "$(property ActiveState "$1")" = failed ] || fail "$start_error"
+  read_unit "$1" && property ActiveState "$1" && [ "$value" = failed ] || fail "$start_error"
   systemctl reset-failed -- "$1" 2>/dev/null
   systemctl start -- "$1"
 }
 
-record_server() { echo "$server $(start_ticks "$server") ${release##*/}" | root overwrite "$dir/server"; }
+record_server() { start_ticks "$server" >/dev/null; with_input "$server $ticks ${release##*/}$newline" root overwrite "$dir/server"; }
 
 # True if a server that started after this job may yet open the client port. Without monitoring, it has no port while it recovers its store.
 may_be_starting() {
-  for found in $(server_pids); do
+  find_servers
+  for found in $processes; do
     start_ticks "$found" >/dev/null
     [ "${ticks:-0}" -ge "$(start_ticks $$)" ] && [ "/proc/$found/net/tcp" -ef /proc/net/tcp ] || continue
-    [ -z "$expected_user" ] || [ "$(user_of "$found")" = "$expected_user" ] || continue
+    [ -z "$expected_user" ] || { find_user "$found" && [ "$user" = "$expected_user" ]; } || continue
     case $(listeners_of "$found") in '' | *":$(printf %04X "$monitor_port") "*) return 0 ;; esac
   done
   has_server
@@ -211,13 +233,13 @@ may_be_starting() {
 
 # The command may wait until the server is ready. It is never killed, because that could kill the server too.
 run_start_command() {
-  printf %s "$start_script" | launch "$next_attributes" &
-  starter=$!
+  with_input "$start_script" launch spawn command "$next_attributes"
+  starter=$spawned
   starter_start=$(start_ticks "$starter")
   until within 10 0.05 has_exited "$starter" "${starter_start:-0}"; do
     ! has_server || return 0
   done
-  wait "$starter"
+  reap "$starter"
 }
 
 start_by_command() {
@@ -226,7 +248,7 @@ start_by_command() {
   until within 10 0.1 has_server; do
     may_be_starting || fail "no server is running on port $port after the start command"
   done
-  user=$(user_of "$server")
+  find_user "$server"
   [ "${expected_user:-$user}" = "$user" ] ||
     fail "the start command runs the server as user $user, expected user $expected_user; switch to that user in the command"
   record_server || :
@@ -237,19 +259,20 @@ has_left_script() {
     case $name in restart/* | sh | env | setsid | setpriv) false ;; esac
 }
 
-is_settled() { has_exited "$server" "$server_start" || [ -n "$(listener "$port" "$host")" ]; }
+is_settled() { has_exited "$server" "$server_start" || find_listener "$port" "$host"; }
 
 start_process() { # TTL NAME
   stopped=$old
   ! has_successor "$dir" || return 0
   ! has_server || fail "port $port is in use by process $server, which was started outside this run"
   # The server's user opens the log itself.
-  [ "$(with_file "$dir/server.log" stat -c %F:%u 2>/dev/null | sed 's/ empty//')" = "regular file:${expected_user:-$own_user}" ] ||
-    root write "$dir/server.log" 600 "${expected_user:-$own_user}" </dev/null
-  printf %s "$start_script" | become_root="setsid $become_root" launch "$next_attributes" >/dev/null 2>&1 &
-  server=$!
-  server_start=$(start_ticks "$server")
-  [ "$1" = 0 ] || echo "$server ${server_start:-0} $2" | root write "$dir/temporary" 644 '' # see temp_node_config
+  inspect "$dir/server.log" stat -c %F:%u 2>/dev/null
+  case $reply in regular*" file:${expected_user:-$own_user}") ;; *) root write "$dir/server.log" 600 "${expected_user:-$own_user}" ;; esac
+  with_input "$start_script" launch spawn server "$next_attributes" >/dev/null 2>&1
+  server=$spawned
+  start_ticks "$server" >/dev/null
+  server_start=$ticks
+  [ "$1" = 0 ] || with_input "$server ${server_start:-0} $2$newline" root write "$dir/temporary" 644 '' # see temp_node_config
   within 5 0.02 has_left_script
   has_exited "$server" "${server_start:=0}" || record_server
   # Other operators find the server only by its port.
@@ -258,7 +281,7 @@ start_process() { # TTL NAME
   has_started=$?
   [ "$1" = 0 ] || watch_server "$@"
   [ "$has_started" != 0 ] || return 0
-  wait "$server" 2>/dev/null
+  reap "$server"
   status=$?
   [ "$status" -gt 128 ] && status=SIG$(kill -l "$status") || status="exit code $status"
   fail "the server exited immediately ($status)"
@@ -269,13 +292,13 @@ has_news() { has_exited "$server" "$server_start" || ! exists "$dir/silent"; }
 # TTL NAME: starts lame duck mode unless natsctl keeps removing DIR/silent. When the server has exited, removes the secrets of the
 # temporary node of that name, as config::remove_temp_config() does.
 watch_server() {
-  printf 'watchdog/%s' "$port" >/proc/self/comm
+  printf 'watchdog/%s' "$port" >"/proc/$$/task/$$/comm"
   view= # DIR itself may be removed.
   trap '' TERM HUP # At a shutdown or a logout, the server gets these, too.
   until has_exited "$server" "$server_start"; do
     exists "$dir" || root signal USR2 "$server" # Its credentials are lost, so no natsctl can use or identify it.
-    root append "$dir/silent" </dev/null || sleep 1
-    within "$1" 0.3 has_news || root signal USR2 "$server"
+    root append "$dir/silent" || sleep 1
+    within "$1" 1 has_news || root signal USR2 "$server"
   done
   root remove "$dir/temporary" "$dir/silent" "$dir/context" "$dir/$2.conf" "$dir/$2.pem"
   remove_path "$dir/accounts"

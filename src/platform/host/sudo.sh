@@ -6,8 +6,9 @@ read_sudo_password() { IFS= read -r sudo_password; }
 
 # COMMAND...: stdin belongs to the command, so sudo gets the password from its askpass program, to which it passes the prompt. That is
 # cat, and the prompt names a pipe. It holds one line, so a wrong password is not tried again. With -k, sudo leaves no ticket.
+# It may replace the shell.
 run_sudo() {
-  [ -n "$sudo_password" ] || { sudo -n "$@"; return; }
+  [ -n "$sudo_password" ] || exec sudo -n "$@"
   { printf '%s\n' "$sudo_password" | {
     read -r holder _ </proc/self/stat
     exec 7<&0 <&6 6<&-

@@ -1,130 +1,169 @@
 # Functions that switch a systemd unit's binary, and its package if it has one, to a different release. They precede host_script.sh,
 # whose helpers they use. unit_binary.h describes the mechanism.
 
-with_binary() { # FILE COMMAND OPTION...: like `with_file`, but FILE may also be the binary of a process
-  case $1 in /proc/*/exe) set -- "$(echo "$1" | cut -d/ -f3)" exe "$2" ${3:+"$3" "$4"} && peek "$@" ;; *) with_file "$@" ;; esac
+inspect_binary() { # FILE COMMAND OPTION...: like `inspect`, but FILE may also be the binary of a process
+  case $1 in /proc/*/exe) ;; *) inspect "$@"; return ;; esac
+  process=${1#/proc/}
+  shift
+  peek "${process%/exe}" exe "$@" && has_type_of "$@"
 }
-size_of() { with_binary "$1" stat -Lc %s 2>/dev/null; }
-# openssl is five times as fast.
-digest_of() { locate "$1" && { openssl dgst -sha256 -r "$seen" 2>/dev/null || with_binary "$1" cat | sha256sum; } | sed 's/^\\//; s/ .*//'; }
-resolve() { readlink -e "$1" || with_file "$1" readlink -f; }
-is_staged() { [ -x "$1/nats-server" ] || with_file "$1/nats-server" test -x; } # RELEASE_DIR
+size_of() { inspect_binary "$1" stat -Lc %s 2>/dev/null; print_reply $?; }
 
-staged_files() ( # DIR -> the binaries and incomplete uploads in its releases
+find_digest() { # FILE: sets `reply`. openssl is five times as fast.
+  locate "$1"
+  { [ -f "$seen" ] && reply=$(exec openssl dgst -sha256 -r "$seen" 2>/dev/null) && has_type_of sha256sum; } || inspect_binary "$1" sha256sum
+}
+digest_of() { find_digest "$1"; print_reply $?; }
+
+resolve() { # PATH: sets `reply` to it without symlinks
+  reply=$(exec readlink -e -- "$1") && is_path "$reply" || inspect "$1" readlink -f
+}
+is_staged() { [ -x "$1/nats-server" ] || inspect "$1/nats-server" test -x; } # RELEASE_DIR
+
+find_staged_files() { # DIR: sets `staged` to a line for each binary and incomplete upload in its releases
+  staged=''
   locate "$1/releases"
-  is_visible "$seen" || { with_file "$1/releases" binaries 2>/dev/null | grep -E '/releases/[^/]+/(nats-server|upload-[^/]*)$' | sort; exit; }
-  for at in "$seen"/*/nats-server "$seen"/*/upload-*.part; do [ ! -f "$at" ] || echo "$1/releases${at#"$seen"}"; done )
-
-same() { # FILE FILE: true if both exist and have the same content
-  size=$(size_of "$2") && [ "$size" = "$(size_of "$1")" ] || return 1
-  command -v cmp >/dev/null || { [ "$(digest_of "$1")" = "$(digest_of "$2")" ]; return; }
-  locate "$2"
-  if [ ! -r "$seen" ]; then
-    with_binary "$1" cat | { with_binary "$2" cat | cmp -s - /dev/fd/3; } 3<&0
-  elif [ -r "$1" ]; then
-    cmp -s "$1" "$seen"
+  if is_visible "$seen"; then
+    set +f
+    for at in "$seen"/*/nats-server "$seen"/*/upload-*.part; do [ ! -f "$at" ] || staged=$staged$1/releases${at#"$seen"}$newline; done
+    set -f
   else
-    with_binary "$1" cat | cmp -s - "$seen"
+    staged=$(with_file "$1/releases" binaries 2>/dev/null | grep -E '/releases/[^/]+/(nats-server|upload-[^/]*)$' | sort)$newline
   fi
 }
 
-# DIR FILE -> the staged release that has the content of the file. Nothing until natsctl has taken over the node.
-staged_as() (
-  current=$(with_file "$1/current" readlink) || exit 1
-  same "$2" "$1/$current/nats-server" && { echo "${current##*/}"; exit 0; }
-  staged_files "$1" | while read -r at; do
-    [ "${at##*/}" = nats-server ] && same "$2" "$at" </dev/null && at=${at%/*} && echo "${at##*/}" && break
-  done | grep . )
+same() { # FILE FILE: true if both exist and have the same content
+  locate "$2"
+  if ! command -v cmp >/dev/null; then
+    :
+  elif [ -f "$1" ] && [ -r "$1" ] && [ -f "$seen" ] && [ -r "$seen" ]; then
+    cmp -s "$1" "$seen"
+    return
+  elif is_root; then
+    case $1:$2 in /proc/*/exe:"${node_directory:-//}"/*) process=${1#/proc/}; ask compare "${process%/exe}" "$2" 2>/dev/null; return ;; esac
+  fi
+  size=$(size_of "$2") && [ "$size" = "$(size_of "$1")" ] && size=$(digest_of "$2") && [ "$size" = "$(digest_of "$1")" ]
+}
 
-is_script() { [ ! -p "$1" ] && [ "$(with_file "$1" head -c 2 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
+# DIR FILE: sets `staged_version` to the release that has the content of the file. Fails until natsctl has taken over the node.
+find_staged_version() {
+  inspect "$1/current" readlink && staged_version=${reply##*/} || return 1
+  same "$2" "$1/releases/$staged_version/nats-server" && return
+  current=$staged_version
+  find_staged_files "$1"
+  while [ -n "$staged" ]; do
+    at=${staged%%"$newline"*} staged=${staged#*"$newline"}
+    staged_version=${at%/nats-server} staged_version=${staged_version##*/}
+    case $at in */nats-server) [ "$staged_version" != "$current" ] && same "$2" "$1/releases/$staged_version/nats-server" && return ;; esac
+  done
+  return 1
+}
+
+is_script() { [ ! -p "$1" ] && inspect "$1" head -c 2 2>/dev/null </dev/null && [ "$reply" = '#!' ]; } # PATH
 
 is_server_binary() { # PATH; it is not run, since a script would start a server
   case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
   ! is_script "$1"
 }
 
-started_program() { property ExecStart "$1" | sed -n '1s/^{ path=\(.*\) ; argv\[\]=.*/\1/p'; } # UNIT
+find_started_program() { # UNIT: sets `started` to the program of its ExecStart=
+  property ExecStart "$1"
+  started=${value%%"$newline"*}
+  case $started in '{ path='*' ; argv[]='*) started=${started#*=} started=${started%%' ; argv[]='*} ;; *) started='' ;; esac
+  case $started in /* | '') ;; *) started=$(command -v -- "$started") ;; esac
+}
 
-# DIR UNIT -> the path of the server binary that the next start of the unit runs. Behind a wrapper, that is the one that the wrapper
-# has started last.
-named_program() (
-  started=$(started_program "$2")
-  case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
-  if is_server_binary "$started"; then
-    echo "$started"
-  elif pid=$(main_pid "$2"); then
-    # The first argument still has the name that the wrapper uses, even if the file was renamed or a link was changed.
-    named=$(words_of "$pid" '' | head -n 1)
-    case $named in /*) ;; *) named=$(program "$pid") || exit 1 ;; esac
-    named=${named% (deleted)}
-    # A process can claim any name, and must not make root replace another program.
-    [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
-    [ "$(with_file "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(with_file "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
-      fail "$named is not a binary"
-    echo "$named"
-  else
-    with_file "$1/program" cat 2>/dev/null
-  fi )
+# DIR UNIT: sets `named` to the path of the server binary that the next start of the unit runs. Behind a wrapper, that is the one that the
+# wrapper has started last, and `is_wrapped` is set.
+find_named_program() {
+  find_started_program "$2"
+  if is_server_binary "$started"; then named=$started is_wrapped=''; else is_wrapped=yes && named=$(wrapped_program "$1" "$2") && is_path "$named"; fi
+}
 
-program_of() ( named=$(named_program "$1" "$2") && resolve "$named" ) # DIR UNIT -> the same without symbolic links
+wrapped_program() ( # DIR UNIT, after find_started_program
+  find_main_pid "$2" || { with_file "$1/program" cat 2>/dev/null; exit; }
+  # The first argument still has the name that the wrapper uses, even if the file was renamed or a link was changed.
+  named=$(words_of "$found" '' | head -n 1)
+  case $named in /*) ;; *) find_program_of "$found" && named=$reply || exit 1 ;; esac
+  named=${named% (deleted)}
+  # A process can claim any name, and must not make root replace another program.
+  [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
+  [ "$(with_file "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(with_file "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
+    fail "$named is not a binary"
+  echo "$named" )
 
 # UNIT WRITER -> the server binaries that the unit names: in ExecStart=, in AssertFileIsExecutable=, or in a wrapper script that
 # WRITER can rely on. A wrapper such as env or sh is not one of them, even if the process claims its name.
 unit_binaries() (
-  started=$(started_program "$1")
-  case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
+  find_started_program "$1"
   if is_server_binary "$started" || ! exists "$started"; then echo "$started"; exit; fi
-  is_script "$started" || ! with_file "$started" cat | grep -qE 'nats-(server|broker)' || echo "$started"
+  is_script "$started" || ! inspect "$started" grep -qE 'nats-(server|broker)' || echo "$started"
   systemctl cat -- "$1" 2>/dev/null | sed -n 's/^AssertFileIsExecutable=//p'
-  property ExecStart "$1" | split_words | while read -r word; do
+  property ExecStart "$1"
+  echo "$value" | split_words | while read -r word; do
     echo "$word"
     case $word in /*) ! is_script "$word" || ! is_reliable "$word" "$2" || with_file "$word" cat | sed '/^[[:space:]]*#/d' ;; esac
   done | split_words | grep -E '^(/.*/)?nats-(server|broker)[^/]*$' | while read -r word; do
     case $word in /*) ;; *) word=$(command -v "$word") || continue ;; esac
     echo "$word"
-    find_writers "$word" || resolve "$word"
+    find_writers "$word" || { resolve "$word" && echo "$reply"; }
   done )
 
 split_words() { tr -s " \t\"';=" '\n' | sort -u; }
 
 # DIR UNIT: sets `file` to the unit's program, `identity` to that of its server, and the variables of choose_writer and find_package
 find_program() {
-  named=$(named_program "$1" "$2") && file=$(resolve "$named") || return 1
-  find_identity "$1" "$(main_pid "$2")" "$2"
+  read_unit "$2"
+  find_named_program "$1" "$2" && resolve "$named" && file=$reply || return 1
+  find_main_pid "$2"
+  find_identity "$1" "$found" "$2"
   [ -n "$identity" ] || return 1
   package='' listed=$file original=$file
-  binaries=$(! is_root || unit_binaries "$2" "$(owner_of "$named")")
+  binaries=''
+  if is_root && [ -z "$is_wrapped" ]; then
+    binaries=$named
+  elif is_root; then
+    find_owner "$named"
+    binaries=$(unit_binaries "$2" "$path_owner")
+  fi
   ! choose_writer "$identity" "$named" "$binaries" || find_package "$file" || :
 }
 
 # After find_program: true if the unit names a binary, but the server runs a different one. Replacing that would have no effect.
 starts_other_binary() {
-  found=$(echo "$binaries" | while read -r at; do [ -z "$at" ] || ! with_file "$at" test -f || ! with_file "$at" test -x || is_script "$at" || resolve "$at"; done 2>/dev/null)
-  [ -n "$found" ] && ! echo "$found" | grep -qxF "$file"
+  found=$(echo "$binaries" | while read -r at; do [ -z "$at" ] || ! with_file "$at" test -f || ! with_file "$at" test -x || is_script "$at" || { resolve "$at" && echo "$reply"; }; done 2>/dev/null)
+  [ -n "$found" ] && ! echo "$found" | grep -qxF -e "$file"
 }
 
 remember_program() { # DIR UNIT: for the time when the server is stopped
-  at=$(named_program "$1" "$2") || return 0
-  [ "$at" = "$(with_file "$1/program" cat 2>/dev/null)" ] || echo "$at" | root write "$1/program" 644 '' || exit 1
+  find_named_program "$1" "$2" || return 0
+  inspect "$1/program" cat 2>/dev/null && [ "$reply" = "$named" ] || with_input "$named$newline" root write "$1/program" 644 '' || exit 1
 }
 
 # BINARY, after find_program: true if it may take the place of the unit's binary, because nobody else can have modified it
 may_install() {
   is_root || return 0
-  # shellcheck disable=SC2046
-  set -- $(with_binary "$1" stat -Lc '%u %g %a')
-  [ $# = 3 ] || return 1
-  [ $((0$3 & 022)) != 0 ] || case $1 in 0 | "$own_user" | "${writer%%:*}") return 0 ;; esac
-  [ "$1 $2 $((0$3 & 022))" = "$(with_file "$file" stat -Lc '%u %g %a' | { read -r owner group mode && echo "$owner $group $((0$mode & 022))"; })" ]
+  inspect_binary "$1" stat -Lc '%u %g %a' || return 1
+  set -- "${reply% *}" $((0${reply##* } & 022))
+  [ "$2" != 0 ] || case ${1% *} in 0 | "$own_user" | "${writer%%:*}") return 0 ;; esac
+  inspect "$file" stat -Lc '%u %g %a' && [ "$1 $2" = "${reply% *} $((0${reply##* } & 022))" ]
 }
 
 # PID, after find_program: true if a rollback may install the binary of that process. It might run any program of root instead.
 may_roll_back() {
-  at=$(program "$1") && at=${at% (deleted)} && { [ "$at" = "$file" ] || is_server_binary "$at"; } && may_install "/proc/$1/exe"
+  find_program_of "$1" && at=${reply% (deleted)} && { [ "$at" = "$file" ] || is_server_binary "$at"; } && may_install "/proc/$1/exe"
 }
 
-version_line() { as_user "$identity" "$1" -v 2>&1 </dev/null | head -n 1; } # BINARY
-installed_release() { staged_as "$1" "$file" || version_line "$file" | sed -n 's/.*: v//p'; } # DIR, after find_program
+version_line() { # BINARY -> opaque. root.sh limits the output itself.
+  if is_root; then set -- "$(as_user "$identity" "$1" -v 2>&1)"; else set -- "$(env -i "$1" -v 2>&1 </dev/null | head -c 1000)"; fi
+  [ ${#1} -le 1000 ] || set -- "$(printf %.1000s "$1")"
+  echo "${1%%"$newline"*}"
+}
+
+installed_release() { # DIR, after find_program
+  find_staged_version "$1" "$file" || { staged_version=$(version_line "$file") && staged_version=${staged_version##*: v}; }
+  ! is_version "$staged_version" || echo "$staged_version"
+}
 
 # ---- links to a versioned directory or file
 
@@ -153,19 +192,19 @@ find_versioned_link() {
 
 # Whatever else is reached through the link, such as a config or data, would be lost to the server if the link moved.
 has_only_program() { # DIRECTORY
-  with_file "$1/" ls -AR1p | awk -v program="${file##*/}" '
+  with_file "$1/" ls -AR1p | program=${file##*/} awk '
     function end_directory() { if (is_empty) others++; is_empty = 0 }
     /^\/.*:$/ { end_directory(); is_empty = 1; next }
     $0 == "" { next }
     { is_empty = 0 }
-    $0 == program { programs++; next }
+    $0 == ENVIRON["program"] { programs++; next }
     !/\/$/ && tolower($0) !~ /^(license|readme|changelog)/ { others++ }
     END { end_directory(); exit others || programs != 1 }'
 }
 
 may_create() { # PATH
-  until exists "$1"; do set -- "$(dirname "$1")"; done
-  as_writer inspect "$1" test -w
+  until exists "$1"; do set -- "$(dirname -- "$1")"; done
+  inspect_as "$writer" "$1" test -w
 }
 
 # OLD NEW, after find_program: true if the release NEW can be installed beside the program, which is release OLD. Sets `link`, its
@@ -185,7 +224,7 @@ can_move_link() {
 
 make_directory_like() { # MODEL DIRECTORY
   ! exists "$2/" || return 0
-  make_directory_like "${1%/*}" "${2%/*}" && as_writer directory "$2" "$(with_file "$1" stat -c %a)" "$(with_file "$1" stat -c %u:%g)" || exit 1
+  make_directory_like "${1%/*}" "${2%/*}" && inspect "$1" stat -c '%a %u:%g' && as_writer directory "$2" "${reply% *}" "${reply#* }" || exit 1
 }
 
 # FILE, after can_move_link: the old release stays where it is, and one rename of the link selects the new one
@@ -204,7 +243,9 @@ find_package() {
   command -v dpkg-query >/dev/null || return 1
   for at in "$1" "${1#/usr}"; do # /sbin may be a link to /usr/sbin
     [ "$at" = "$1" ] || [ "$at" -ef "$1" ] || continue
-    owner=$(dpkg-query -S "$at" 2>/dev/null | sed '/diversion /d; s/[:,].*//')
+    case $at in *[][*?\\]*) continue ;; esac # dpkg would take it for a pattern
+    owner=$(exec dpkg-query -S "$at" 2>/dev/null) || continue
+    owner=$(echo "$owner" | sed '/diversion /d; s/[:,].*//')
     [ -n "$owner" ] || continue
     case $(dpkg-divert --listpackage "$at") in '' | LOCAL) ;; *) return 1 ;; esac
     package=$owner listed=$at original=$(dpkg-divert --truename "$at")
@@ -243,13 +284,14 @@ apt_offer() (
 
 download() { root remove "$2" 2>/dev/null; root download "$@"; } # PACKAGE=VERSION WORK
 server_in() { with_file "$1/files" binaries | awk -F/ -v name="${listed##*/}" '$NF == name { print; exit }'; } # WORK
-package_field() { with_file "$1/package.deb" cat 2>/dev/null | dpkg-deb -f /dev/stdin "$2"; } # RELEASE_DIR NAME
+package_field() { with_file "$1/package.deb" field "$2"; } # RELEASE_DIR NAME
 
 # UNIT WORK: true if the unit would still find its program after the installation. A package may move it, and update its own unit.
 unit_survives() {
   exists "$2/files$listed" || exists "$2/files/usr$listed" && return
-  case $(property FragmentPath "$1") in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
-  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && with_file "$2/files" ls -R | grep -qxF "$1"
+  property FragmentPath "$1"
+  case $value in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+  [ "$original" = "$listed" ] && [ "$(systemctl cat -- "$1" | grep -c '^ExecStart=')" = 1 ] && with_file "$2/files" ls -R | grep -qxF -e "$1"
 }
 
 # RELEASE_DIR UNIT PACKAGE=VERSION: stages the binary of the package, and the package itself for the activation
@@ -269,7 +311,7 @@ stage_package() {
   if exists "$work/package.deb" && { [ -z "$2" ] || unit_survives "$2" "$work"; }; then
     root move "$work/package.deb" "$1/package.deb" 644 || exit 1
   fi
-  echo "$3" | root write "$1/package" 644 '' && root install "$binary" "$1/nats-server" "$1/nats-server" || exit 1
+  with_input "$3$newline" root write "$1/package" 644 '' && root install "$binary" "$1/nats-server" "$1/nats-server" || exit 1
   root remove "$work"
 }
 
@@ -289,7 +331,7 @@ needs_installation() { # RELEASE_DIR
 
 # DIR RELEASE_DIR. dpkg drops a hold and file capabilities, so they are noted in DIR for finish_installation.
 install_package() {
-  ! is_held "$package" || root append "$1/held" </dev/null || exit 1
+  ! is_held "$package" || root append "$1/held" || exit 1
   exists "$1/attributes" || ! exists "$listed" || root install "$listed" "$1/attributes" "$listed"
   said=$(root package install "$2/package.deb" 2>&1 </dev/null)
   status=$?
@@ -317,7 +359,7 @@ install_release() {
   installs=
   needs_installation "$release" && installs=yes
   [ -n "$installs" ] && [ "$4" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
-  root append "$1/activating" </dev/null || exit 1
+  root append "$1/activating" || exit 1
   if [ -n "$installs" ]; then
     # A server must be able to return to its earlier release, so that gets the kept binary if dpkg fails.
     install_package "$1" "$release" || selected_releases "$1" | grep -qxF "$3" ||
@@ -342,16 +384,16 @@ keeps_attributes() {
   [ -z "$(getcap "$file" 2>/dev/null)" ] || return 1
   [ "${writer%%:*}" != "${identity%%:*}" ] || return 0
   case $(with_file "$file" stat -c %A) in *x | '') return 0 ;; esac
-  case :${writer#*:} in *[:,]"$(with_file "$file" stat -c %g)"[:,]*) ;; *) false ;; esac
+  inspect "$file" stat -c %g && case :${writer#*:} in *[:,]"$reply"[:,]*) ;; *) false ;; esac
 }
 
 # DIR UNIT VERSION: prints what unit_binary.h needs. VERSION is the planned release, or empty.
 describe_program() {
-  find_program "$1" "$2" || { ! main_pid "$2" >/dev/null; return; }
+  find_program "$1" "$2" || { ! find_main_pid "$2"; return; }
   field program "$file"
   describe_writer
   if [ -n "$distrust" ]; then
-    if ! as_writer inspect "${file%/*}/" test -w 2>/dev/null; then
+    if ! inspect_as "$writer" "${file%/*}/" test -w 2>/dev/null; then
       case $distrust in
         redirectable) describe_shared_parts "$named"; field redirectable "$shared_parts"; field chmod "$chmod_command" ;;
         *) field unnamed "$named" ;;
@@ -362,28 +404,33 @@ describe_program() {
   else # Nobody may write to an immutable file, and only root's test shows that.
     root inspect "${file%/*}/" test -w && { ! is_root || ! exists "$file" || root inspect "$file" test -w; } || echo "protected yes"
   fi
-  [ -z "$(property RootDirectory "$2")$(property RootImage "$2")" ] || echo "own_root yes"
+  for name in RootDirectory RootImage; do property $name "$2"; [ -z "$value" ] || { echo "own_root yes"; break; }; done
   is_root && echo "root yes"
-  echo "free $(with_file "${file%/*}/" df -Pk | awk 'NR == 2 {print $4}')"
-  echo "bytes $(size_of "$file")"
-  if pid=$(main_pid "$2"); then
-    echo "installed $(version_line "$file")"
-    echo "running $(version_line "/proc/$pid/exe")"
-    may_roll_back "$pid" || field foreign "$(program "$pid")"
+  report_free_space "${file%/*}/"
+  inspect "$file" stat -Lc %s 2>/dev/null
+  echo "bytes $reply"
+  find_main_pid "$2"
+  pid=$found
+  if [ -n "$pid" ]; then
+    field installed "$(version_line "$file")"
+    field running "$(version_line "/proc/$pid/exe")"
+    may_roll_back "$pid" || { find_program_of "$pid"; field foreign "$reply"; }
   fi
-  grep -lE '^nats-(server|broker)' /proc/[0-9]*/comm 2>/dev/null | cut -d/ -f3 | while read -r other; do
-    unit=$(unit_of "$other" 2>/dev/null)
-    [ -z "$unit" ] || [ "$unit" = "$2" ] || [ "$(program_of /dev/null "$unit")" != "$file" ] || echo "shared $unit"
+  find_servers
+  for other in $processes; do
+    [ "$other" = "$pid" ] || (find_unit_of "$other" 2>/dev/null && [ "$unit" != "$2" ] && find_named_program /dev/null "$unit" &&
+      resolve "$named" && [ "$reply" = "$file" ] && echo "shared $unit")
   done
   if [ -n "$package" ]; then
     echo "package $package"
     echo "package_version $(installed_version "$package")"
     [ "$original" = "$listed" ] || { field diverted "$listed"; field original "$original"; }
     is_held "$package" && echo "held yes"
-  elif command -v rpm >/dev/null && at=$(rpm -qf --qf 'rpm %{NAME}\npackage_version %{VERSION}\n' "$file" 2>/dev/null); then
+  elif command -v rpm >/dev/null && case $file in *%*) false ;; esac && # rpm expands macros in its operands.
+    at=$(rpm -qf --qf 'rpm %{NAME}\npackage_version %{VERSION}\n' -- "$file" 2>/dev/null); then
     echo "$at"
   fi
-  at=$(staged_as "$1" "$file") && echo "release $at"
+  find_staged_version "$1" "$file" && echo "release $staged_version"
   [ -n "$3" ] && [ "$named" != "$file" ] && can_move_link "$(installed_release "$1")" "$3" && field link "$link" && field next_program "$next_file"
   :
 }

@@ -4,10 +4,12 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/injected.h"
+#include "net/ssh_command.h"
 #include "net/transport.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/temp_dir.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include <doctest/doctest.h>
@@ -47,6 +49,13 @@ exec sh -c "$word"
 constexpr const char* kTimedOut = "ssh: connect to host h1 port 22: Connection timed out";
 
 }  // namespace
+
+TEST_SUITE("net: ssh command") {
+  TEST_CASE("the operator's agent is not forwarded, whatever the ssh config says") {
+    const auto argv = net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::separate);
+    CHECK(std::ranges::count(argv, "ForwardAgent=no") == 1);
+  }
+}
 
 TEST_SUITE("net: ssh timeouts") {
   TEST_CASE_FIXTURE(FakeSsh, "attempts are short after a timeout, until the host responds") {

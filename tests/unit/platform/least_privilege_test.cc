@@ -172,7 +172,7 @@ TEST_SUITE("platform: least privilege") {
     const auto noted = dir / "as-root";
     for (const std::string program : {"sh", "awk"}) {
       const auto shim = fmt::format(
-          "#!/bin/sh\n[ ! -O / ] || printf '%s\\0' \"{0} $1 $2\" >>{1}\nexec /usr/bin/env "
+          "#!/bin/sh\n[ ! -O / ] || printf '%s\\0' \"{0} $1 $2 $3 $4\" >>{1}\nexec /usr/bin/env "
           "PATH=$PATH /bin/{0} \"$@\"\n",
           program,
           noted.string());
@@ -199,9 +199,10 @@ TEST_SUITE("platform: least privilege") {
       until_listening();
       executor->last_output(1);
     }
-    // The second one is the beginning of the host script, which starts the worker.
-    const std::set<std::string> allowed = {std::string("sh -c ") + platform::root_script(),
-                                           R"(sh -c script=$1; shift; eval "$script")",
+    // The beginning of the host script only starts root.sh.
+    const std::string load = R"(sh -c script=$1; shift; eval "$script" )";
+    const std::set<std::string> allowed = {load + "natsctl-root " + platform::root_script(),
+                                           load + "natsctl " + platform::host_script(),
                                            ""};
     const auto calls = base::split(*base::read_file(noted), '\0');
     CHECK((std::set<std::string>(calls.begin(), calls.end()) == allowed));

@@ -31,7 +31,7 @@ install -D /bin/sh state/releases/2.0.0/nats-server && ln -s releases/2.0.0 stat
 install -D /bin/true state/releases/2.1.0/nats-server
 install /dev/stdin bin/systemctl <<END
 #!/bin/sh
-grep "^\$3=" $top/unit
+[ \$1 != show ] || cat $top/unit
 END
 named=$top/nats claimed=$top/victim
 

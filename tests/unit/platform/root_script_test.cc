@@ -21,7 +21,7 @@ namespace {
 constexpr const char* kSetUpRoot = R"sh(set -eu; umask 022; cd -P "$1"; chmod 755 .
 root_script=$2 attacker=$3 top=$PWD PATH=$PWD/bin:$PATH dir=$PWD/named
 as_attacker="setpriv --reuid $3 --regid $3 --clear-groups"
-root() { sh -c "$root_script" natsctl-root "$@"; }
+root() { sh -c 'script=$1; shift; eval "$script"' natsctl-root "$root_script" "$@"; }
 refused() { root "$@" </dev/null && return 1; [ $? = 3 ]; }
 mkdir bin named shared && mkdir -m 1777 tmp && install -d -o $attacker own && echo new >release
 echo s3cret | install -m 600 /dev/stdin named/file && cp -a named victim && cp -a named before
@@ -55,6 +55,11 @@ auto path_operations() {
       {"inspect", "root inspect $dir/file cat"},
       {"directory", "root directory $dir/data 700 4711"},
       {"write", "root write $dir/new/file 600 4711 <release"},
+      {"backup", "printf bmV3 | root backup $dir/file"},
+      {"compare",
+       "cp /bin/sh $dir/sh; start 4711 /bin/sh; root compare $pid $dir/sh && echo s3cret; rm "
+       "$dir/sh"},
+      {"run_with", "root run_with $dir/file 4711:4711::-all cat </dev/null"},
       {"append", "root append $dir/file <release"},
       {"overwrite", "root overwrite $dir/file <release"},
       {"move", "root move $top/release $dir/file 755"},
@@ -76,6 +81,7 @@ auto path_operations() {
       {"work", "chmod 644 $dir/file; root work $dir cat /proc/self/fd/8/file; chmod 600 $dir/file"},
       {"job", "root job '' $dir/lock '' true"},
       {"job", "root job '' '' $dir/file true"},
+      {"detached_job", "root detached_job '' $dir/lock '' true | cat"},
   });
 }
 
@@ -132,12 +138,19 @@ auto other_attacks() {
       {"engine", "refused engine '' sh -c id; refused engine '' docker --host=x run -v /:/host x"},
       {"work", "root work $dir cat $dir/file && exit 1; root work $dir cat $top/release"},
       {"job", "root job '' '' '' cat $dir/file && exit 1; root job '' '' '' cat $top/release"},
+      {"as",
+       "root as $attacker:$attacker::-all inspect $dir/file cat && exit 1; root as "
+       "$attacker:$attacker::-all inspect $top/release cat"},
+      {"download",
+       "echo 'stat -c %U . >'$top/sandbox >>bin/apt-get; root download nats=1 $top/new;"
+       "! id _apt || grep -x _apt sandbox; [ -O new/package.deb ]"},
       {"run",
        "TOKEN=s3cret root run $attacker:$attacker::-all sh -c 'id -u; env; cat $0' $dir/file >out "
        "|| :;"
        "grep -x $attacker out; ! grep s3cret out"},
       {"start",
-       "echo \"id -u; env; cat $dir/file\" | TOKEN=s3cret root start $attacker:$attacker::-all '' "
+       "echo \"id -u; env; cat $dir/file\" | TOKEN=s3cret root start server "
+       "$attacker:$attacker::-all '' "
        "\"cgroup 0::/../../../..$dir\" \"touch $dir/made\" >out || :;"
        "grep -x $attacker out; diff -r before named; ! grep s3cret out"},
   });
@@ -219,7 +232,20 @@ TEST_SUITE("platform: the root script") {
     CHECK(RootsHost{"4711"}.run("refused guard /; refused sh -c id").ok());
   }
 
-  TEST_CASE("a host on which root cannot drop and regain its privileges is refused") {
+  TEST_CASE("a process of another user does not get the operator's session keyring") {
+    if (!can_attack_root()) return;
+    const auto probe = base::run_command({{"keyctl", "session", "-", "true"}});
+    if (!probe || !probe->ok()) return support::skip("requires keyctl");
+    const auto result =
+        RootsHost{"4711"}.run(R"sh(keyctl new_session; key=$(keyctl add user a s3cret @s)
+$as_attacker keyctl print $key
+root run 4711:4711::-all keyctl print $key && exit 1
+echo "keyctl print $key" | root start server 4711:4711::-all '' && exit 1
+keyctl print $key)sh");
+    CHECK_MESSAGE(result.ok(), result.output);
+  }
+
+  TEST_CASE("a host on which root cannot drop its privileges is refused") {
     if (!can_attack_root()) return;
     const auto list_servers = [](const std::string& restriction) {
       const auto script =
@@ -233,10 +259,10 @@ TEST_SUITE("platform: the root script") {
     if (!base::run_command({{"unshare", "--mount", "true"}})->ok())
       return support::skip("requires a mount namespace");
     CHECK(list_servers("").ok());
+    CHECK(list_servers("setpriv --no-new-privs").ok());
     for (const std::string group : {"65530", "4713"})
       CHECK(list_servers("mount -t proc -o hidepid=invisible,gid=" + group + " proc /proc;").ok());
     for (const auto& [restriction, cause] : std::map<std::string, std::string>{
-             {"setpriv --no-new-privs", "no_new_privs"},
              {"mount --bind /dev/null $(command -v setpriv); hash -r;", "util-linux"},
              // Linux rejects this value before 5.8, where it would apply to all mounts.
              {"mount -t proc -o hidepid=invisible proc /proc;", "gid=65530"},
