@@ -88,8 +88,10 @@ std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
 }
 
 std::string continue_label(const RunState& state) {
+  // A risk has an option that accepts it, but a refused request must be fixed.
   const bool needs_repair =
-      (status_of(state, false) == Status::failed && state.reason != Reason::findings) ||
+      (state.reason == Reason::findings ? state.failed && state.open_risks.empty()
+                                        : status_of(state, false) == Status::failed) ||
       state.reason == Reason::not_ready || state.reason == Reason::connection_lost;
   if (state.phase == Phase::finished)
     return needs_repair ? "To retry once fixed" : "To start again";

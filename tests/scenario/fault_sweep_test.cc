@@ -149,6 +149,9 @@ class Trial {
                                    !scenario_.world().hosts.at(server_).crashing_version.empty();
     if (suggestion.has_condition() || outlasts_rollback) play(server_ + " recovers\nwait 1m");
     play("answer y\n$ " + command + "\nexpect exit 0");
+    // After its remedy, a refused upgrade asks to be run again.
+    if (job_.command == kUpgrade.command && command.starts_with("natsctl reload"))
+      play("$ " + job_.command + "\nexpect exit 0");
     const auto names = [&](const char* leftover) {
       return !suggestion.has_condition() && last().output.find(leftover) != std::string::npos;
     };
