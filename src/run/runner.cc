@@ -202,6 +202,19 @@ void add_outages(Ending& ending,
   ending.leaderless_stream = earlier.leaderless_stream;
 }
 
+// Adds what the run has seen of the applications and the streams.
+void add_measurements(Ending& ending, Execution& run, const Outcome& outcome) {
+  const auto applications = actions::count_applications(run.recorder.directory());
+  ending.applications = {.expected = applications.expected,
+                         .reconnected = applications.reconnected,
+                         .instances = applications.instances,
+                         .instances_reconnected = applications.instances_reconnected};
+  ending.canary = run.summarize_canary(outcome);
+  ending.consumers = report_consumers(run.context);
+  if (run.options.traffic) ending.traffic = run.options.traffic();
+  ending.jetstream = read_final_streams(run, outcome.reason);
+}
+
 }  // namespace
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
@@ -678,15 +691,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
     if (!mixed.empty()) ending.follow_ups.push_back(std::move(mixed));
   }
 
-  const auto applications = actions::count_applications(run_.recorder.directory());
-  ending.applications = {.expected = applications.expected,
-                         .reconnected = applications.reconnected,
-                         .instances = applications.instances,
-                         .instances_reconnected = applications.instances_reconnected};
-  ending.canary = run_.summarize_canary(outcome);
-  ending.consumers = report_consumers(run_.context);
-  if (run_.options.traffic) ending.traffic = run_.options.traffic();
-  ending.jetstream = read_final_streams(run_, outcome.reason);
+  add_measurements(ending, run_, outcome);
 
   // Release the leases first: after the final event no process would release them.
   const bool had_record = state().is_recorded;
