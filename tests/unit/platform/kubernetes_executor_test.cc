@@ -881,6 +881,10 @@ TEST_SUITE("platform: kubernetes executor") {
     const auto pod = host.get("pod", "natsctl-c");
     CHECK(pod["metadata"]["labels"].find("app") == nullptr);
     CHECK(pod["spec"]["activeDeadlineSeconds"].integer() > 0);
+    // A server that is still starting ignores the signal.
+    support::eventually("it is ready", [&] {
+      return as_new()->last_output(5).find("Server is ready") != std::string::npos;
+    });
     REQUIRE(as_new()->signal(platform::Signal::lame_duck, *id));
     support::eventually("it has ended", [&] { return !*as_new()->runs(*id); });
     // It is not restarted.
