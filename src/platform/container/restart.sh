@@ -74,10 +74,22 @@ start_unit() {
   systemctl start -- "$unit"
 }
 
+# Podman ignores a stop between a crash and the restart that its policy asks for. Observed with Podman 4.3.
+stop_old() {
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    engine stop -t 2 "$old" 2>/dev/null
+    [ "$program" = podman ] || return 0
+    stopped=$(inspect_old '{{.RestartCount}} {{.State.Status}}')
+    case $stopped in '' | '0 '*) return 0 ;; esac
+    sleep 1
+    [ "$(inspect_old '{{.RestartCount}} {{.State.Status}}')" != "${stopped% *} exited" ] || return 0
+  done
+}
+
 start_next() {
   [ -z "$unit" ] || { start_unit; return; }
   # The time may be over, or the restart policy may have started the old release again.
-  engine stop -t 2 "$old" 2>/dev/null
+  stop_old
   if [ -n "$next" ]; then
     swap
   elif [ $# -gt 0 ]; then
