@@ -176,7 +176,8 @@ Error ssh_error(const std::string& host, const std::string& errors) {
   const auto output = std::string(base::trim(errors));
   for (const auto& failure : kSshFailures) {
     if (output.find(failure.pattern) == std::string::npos) continue;
-    const auto line = base::split(output, '\n').back();
+    auto line = base::split(output, '\n').back();
+    if (line.starts_with("ssh: ")) line.erase(0, line.find(' '));
     return {failure.code,
             fmt::format("{}: {} (ssh: {}){}{}",
                         host,

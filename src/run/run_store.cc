@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_store.h"
 
+#include "base/searchable_directory.h"
 #include "base/environment.h"
 #include "base/text.h"
 #include "run/control_request.h"
@@ -126,7 +127,7 @@ Result<std::string> RunStore::find(const std::string& id) const {
 }
 
 Result<base::FileLock> RunStore::lock(const Holder& holder) const {
-  TRY(base::create_directory(directory_));
+  TRY(base::create_searchable_directory(directory_));  // it may hold the nodes' binaries
   auto lock = base::FileLock::take(directory_ / "lock");
   if (!lock) {
     if (lock.error().code != ErrorCode::refused) return lock;

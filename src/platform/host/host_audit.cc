@@ -97,7 +97,11 @@ std::vector<std::string> HostExecutor::describe_change(const plan::Release& rele
   if (node_.executor.service.empty()) {
     // The placeholder makes the text identical for all nodes, so that it can be merged.
     const auto directory = dir_.filename() == node_.name ? dir_.parent_path() / "{node}" : dir_;
-    return {"update your start scripts to run " + (directory / "current/nats-server").string()};
+    const auto server = context();
+    const bool has_capabilities = server && server->attribute("user") != "0" &&
+        server->attribute("capabilities").find_first_not_of('0') != std::string::npos;
+    return {fmt::format("update your start scripts to run {}{}", (directory / "current/nats-server").string(),
+                        has_capabilities ? ", and repeat any `setcap` for that file" : "")};
   }
   const auto program = unit_binary(release.version);
   if (!program || program->path.empty()) return {};  // reported by the audit
@@ -113,9 +117,7 @@ std::vector<std::string> HostExecutor::manual_follow_ups() {
 void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
   if (const auto server = context()) {
     const auto own_user = spec.sudo ? "0" : login_;
-    const bool is_supervised = !spec.service.empty() || !spec.start.empty();
-    spec.launcher = is_supervised ? manual_user_switch(*server, own_user)
-                                  : manual_launch_command(*server, own_user);
+    spec.launcher = manual_launch_command(*server, own_user);
     // The operator's shell will open the log, so use its path only if no other user can redirect
     // it.
     const auto file = server->output_file(1);

@@ -71,8 +71,7 @@ class HostRunbook final : public Runbook {
       lines.push_back(on_host(
           fmt::format("echo {} | sha256sum --check", shell_word(release().sha256 + "  " + to))));
     lines.push_back(on_host(shell_word(to) + " -v") + "   # " + release().version);
-    if (!is_binary_here() && !node().config.empty())
-      lines.push_back(test_with(has_other_user() ? as_server(shell_word(to)) : shell_word(to)));
+    if (!is_binary_here() && !node().config.empty()) lines.push_back(test_with(shell_word(to)));
     return lines;
   }
 
@@ -80,7 +79,7 @@ class HostRunbook final : public Runbook {
   // config with the new binary.
   std::string test_config() const override {
     if (is_binary_here() && !release().binary.empty()) return test_with(binary_path());
-    return test_with(as_server(fmt::format("/proc/{}/exe", pid())));
+    return test_with(fmt::format("/proc/{}/exe", pid()));
   }
 
   Lines activate() const override {
@@ -230,8 +229,13 @@ class HostRunbook final : public Runbook {
     return reading_input(install("/dev/stdin")) + " < " + binary_path();
   }
 
+  // Like as_server(), but with the server's environment, which the config may use.
   std::string test_with(const std::string& binary) const {
-    return on_host(sudo(fmt::format("{} -t -c {}", binary, shell_word(node().config.string()))));
+    const auto test = fmt::format("{} -t -c {}", binary, shell_word(node().config.string()));
+    if (spec().launcher.empty()) return on_host(sudo(test));
+    return on_host(fmt::format("{} | {}",
+                               sudo(fmt::format("cat /proc/{}/environ", pid())),
+                               sudo(spec().launcher + " " + test)));
   }
 
   std::string divert() const { return on_host(sudo("dpkg-divert --rename " + program())); }

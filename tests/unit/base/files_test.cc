@@ -3,6 +3,8 @@
 
 #include "base/digest.h"
 #include "base/file_name.h"
+#include "base/searchable_directory.h"
+#include "tests/support/temp_dir.h"
 
 #include <csignal>
 #include <filesystem>
@@ -89,6 +91,18 @@ TEST_SUITE("base: files") {
     CHECK_FALSE(fs::exists(dir / part(gone)));
     CHECK(fs::exists(dir / part(::getppid())));
     CHECK(fs::exists(dir / ".b.new"));
+  }
+
+  TEST_CASE("a new searchable directory is open whatever the umask, and an existing one is kept") {
+    const support::TempDir dir;
+    const auto before = fs::status(dir.path()).permissions();
+    const auto umask = ::umask(077);
+    const auto created = base::create_searchable_directory(dir / "a/b");
+    ::umask(umask);
+    REQUIRE(created);
+    for (const auto* name : {"a", "a/b"})
+      CHECK(fs::status(dir / name).permissions() == fs::perms(0711));
+    CHECK(fs::status(dir.path()).permissions() == before);
   }
 
   TEST_CASE("the error for a missing file names it") {
