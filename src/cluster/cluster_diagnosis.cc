@@ -85,6 +85,35 @@ void diagnose_routes(Diagnoses& all, const Servers& cluster) {
   }
 }
 
+int count_pool_connections(const Sample& from, const Sample& to) {
+  if (!from.routez) return 0;
+  const auto& peers = from.routez->peers;
+  const auto peer = std::ranges::find(peers, to.varz->server_id, &nats::RoutePeer::remote_id);
+  return peer == peers.end() ? 0 : peer->in_pool;
+}
+
+// Each account uses one connection of the pool. After a network failure, a server may never
+// reconnect all of them. Source: nats-server PR 7971.
+void diagnose_route_pools(Diagnoses& all, const Servers& cluster) {
+  for (auto one = cluster.begin(); one != cluster.end(); ++one) {
+    for (const auto* other : std::ranges::subrange(one + 1, cluster.end())) {
+      const auto [fewest, most] = std::minmax(
+          {count_pool_connections(**one, *other), count_pool_connections(*other, **one)});
+      const auto expected = expected_pool_size(*(*one)->varz, *other->varz);
+      if (fewest == 0 || most >= expected) continue;
+      const auto& node = (*one)->node;
+      add_link(all,
+               {node,
+                Health::no_route,
+                fmt::format(
+                    "{} has {} of {} route connections to {}", node, most, expected, other->node),
+                "In some accounts, their clients do not receive each other's messages. If the "
+                "network is fine, restart one of the two servers to refill the route pool."},
+               has_just_started(*one) || has_just_started(other));
+    }
+  }
+}
+
 void diagnose_gateways(Diagnoses& all, const Servers& cluster, const std::set<std::string>& down) {
   std::map<std::string, Servers> cut_off;  // by remote cluster
   for (const auto* server : cluster) {
@@ -245,6 +274,7 @@ std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& 
   Diagnoses all;
   for (const auto& [name, cluster] : by_cluster) {
     diagnose_routes(all, cluster);
+    diagnose_route_pools(all, cluster);
     diagnose_gateways(all, cluster, down);
   }
   diagnose_meta_groups(all, available);

@@ -32,7 +32,7 @@ std::vector<Diagnosis> find_problems(const plan::Plan& plan,
 // The same for the members of the plan.
 std::vector<Diagnosis> find_problems(const plan::Plan& plan, const Snapshot& now);
 
-// Returns whether two running members lack a route to each other, and waiting will not help.
+// Returns whether two running members have no route to each other, and waiting will not help.
 bool has_missing_route(const plan::Plan& plan, const Snapshot& now);
 
 // A consumer whose position is beyond the last sequence of its stream. This happens if a server loses

@@ -41,7 +41,7 @@ Diagnosis diagnose_silence(const std::string& node,
   auto remedy =
       "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.");
   if (inspection.is_pod)
-    remedy = "Kubernetes keeps trying to start it. Look for the cause in its log and its Events.";
+    remedy = "Look for the cause in its log and its Events. Kubernetes keeps trying to start it.";
   std::vector<std::string> peers;
   for (const auto& [name, other] : now.nodes)
     peers.push_back(name);

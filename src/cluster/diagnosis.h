@@ -35,7 +35,7 @@ enum class Health {
   removed,              // it runs, but is no longer in the JetStream meta group
 
   // These are not about one server; see cluster_diagnosis.h.
-  connecting,  // a server has just started, and lacks a route or a gateway connection
+  connecting,  // a server has just started, and has not connected all routes and gateways yet
   no_route,
   no_gateway,
   electing,  // the meta group has no leader, but could elect one

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/outages.h"
 #include "cluster/raft_groups.h"
 #include "findings/finding.h"
 
@@ -60,24 +61,6 @@ struct ConsumerDelays {
   std::vector<std::string> stalled = {};  // consumers that are still delayed
   base::nanoseconds longest{};            // longest delay that began during a step
   std::string longest_of = {};
-};
-
-// The times at which streams were unusable, or at which natsctl cannot tell.
-struct Outages {
-  // The longest time for which R1 or R2 streams or consumers were offline with their server, or have
-  // been so far. This is an upper bound: it starts at the server's last passed health check. It
-  // excludes `unobserved`.
-  base::nanoseconds longest{};
-  bool is_ongoing = false;     // such a server is still out of service
-  bool began_earlier = false;  // one was already out of service in its first sample
-  // The longest time for which a replicated stream had no leader, if that exceeded a normal election.
-  base::nanoseconds longest_leaderless{};
-  std::string leaderless_stream = {};
-  base::nanoseconds unobserved{};  // total time in which no server responded to natsctl
-  // The longest time for which only a server with R1 or R2 streams did not respond, and then went
-  // on running. It may have been frozen, or merely out of natsctl's reach.
-  base::nanoseconds longest_silence{};
-  std::string silent_server = {};
 };
 
 // Tracks the progress of streams and durable consumers across snapshots, and reports those that

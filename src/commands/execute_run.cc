@@ -3,6 +3,7 @@
 
 #include "actions/action_table.h"
 #include "actions/clients/reconnects.h"
+#include "base/searchable_directory.h"
 #include "base/build_info.h"
 #include "base/digest.h"
 #include "base/environment.h"
@@ -479,7 +480,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
                            base::FileMode::secret));
     }
     if (!session.has_plan_file) {  // a command in the summary may refer to the file
-      TRY(base::create_directory(session.plan.file.parent_path()));
+      TRY(base::create_searchable_directory(session.plan.file.parent_path()));
       TRY(base::write_file(session.plan.file, plan::write_plan(reusable), base::FileMode::secret));
     }
     if (const auto& store = active_run->store; !new_run.repeats.empty())

@@ -16,14 +16,6 @@ namespace gates {
 
 namespace {
 
-// Returns the expected number of pool connections between two servers. Servers with different pool
-// sizes cannot connect, which a compatibility rule reports; here the smaller size is expected.
-int expected_pool_size(const nats::Varz& from, const nats::Varz& to) {
-  const int own = from.cluster.pool_size.value_or(-1);
-  const int other = to.cluster.pool_size.value_or(-1);
-  return std::max(1, std::min(own, other));
-}
-
 int count_connections(const nats::RoutePeers& routez) {
   int count = 0;
   for (const auto& peer : routez.peers)
@@ -38,7 +30,7 @@ bool has_sound_route(const GateContext& context, const cluster::Sample& sample) 
     if (sample.previous_poll && peer.newest > sample.previous_poll->newest_route) continue;
     for (const auto& [name, other] : context.now.nodes) {
       if (other.varz && other.varz->server_id == peer.remote_id &&
-          peer.in_pool >= expected_pool_size(*sample.varz, *other.varz))
+          peer.in_pool >= cluster::expected_pool_size(*sample.varz, *other.varz))
         return true;
     }
   }
@@ -51,7 +43,7 @@ void check_pool(ConditionResults& results,
                 const std::string& peer,
                 const nats::Varz& to,
                 int connected) {
-  const int expected = expected_pool_size(*from.varz, to);
+  const int expected = cluster::expected_pool_size(*from.varz, to);
   if (connected == 0 || connected >= expected) return;
   results.not_met(from.node,
                   fmt::format("{} of {} route connections to {}", connected, expected, peer),

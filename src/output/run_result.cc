@@ -40,8 +40,7 @@ void apply_event(RunResult& result, const run::Event& event) {
   if (event.is<run::StepStarted>()) result.steps.push_back(make_step_result(event, result.state));
   if (const auto* ending = event.ending()) {
     result.consumers = ending->consumers;
-    result.longest_outage = std::max(result.longest_outage, ending->longest_outage);
-    result.is_outage_ongoing = ending->is_outage_ongoing;
+    result.outages = ending->outages;
     if (ending->traffic) result.traffic = ending->traffic;
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;

@@ -34,8 +34,7 @@ struct RunResult {
   base::nanoseconds took{};       // from the first event to the last, including pauses
   std::optional<probe::ProbeResult> traffic;  // nullopt if there was no traffic probe
   run::ConsumerReport consumers;              // as observed by the last natsctl process
-  base::milliseconds longest_outage{};        // see run::Ending
-  bool is_outage_ongoing = false;
+  cluster::Outages outages = {};
   // The JetStream state at the end of the run, or nullopt without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
 

@@ -157,10 +157,11 @@ std::string describe_consumer_impact(const run::ConsumerReport& consumers) {
   return base::join(parts, "; ");
 }
 
-std::string describe_outage(base::milliseconds longest, bool is_ongoing) {
-  if (longest == base::milliseconds()) return {};
-  const auto duration = format_whole_seconds(std::chrono::ceil<std::chrono::seconds>(longest));
-  return is_ongoing
+std::string describe_outage(const cluster::Outages& outages) {
+  if (outages.longest == base::nanoseconds()) return {};
+  const auto duration =
+      format_whole_seconds(std::chrono::ceil<std::chrono::seconds>(outages.longest));
+  return outages.is_ongoing
              ? "R1 and R2 streams have been offline for up to " + duration + ", and still are"
              : "R1 and R2 streams were offline for up to " + duration;
 }
@@ -179,17 +180,18 @@ std::string summary_text(const ProgressState& progress,
     if (!line.empty()) text += wrap(line, terminal.width);
   };
   const auto add_outages = [&] {
-    add(describe_outage(ending.longest_outage, ending.is_outage_ongoing));
-    if (ending.outage_began_earlier)
+    const auto& outages = ending.outages;
+    add(describe_outage(outages));
+    if (outages.began_earlier)
       add("Some were already offline before this command, for an unknown time");
-    if (!ending.leaderless_stream.empty())
+    if (!outages.leaderless_stream.empty())
       add(fmt::format("Stream {} had no leader for at least {}",
-                      ending.leaderless_stream,
-                      format_whole_seconds(ending.longest_leaderless)));
-    if (ending.unobserved > base::milliseconds())
+                      outages.leaderless_stream,
+                      format_whole_seconds(outages.longest_leaderless)));
+    if (outages.unobserved > base::milliseconds())
       add(fmt::format(
           "natsctl could not see the cluster for {}; any outage in that time is unknown",
-          format_whole_seconds(ending.unobserved)));
+          format_whole_seconds(outages.unobserved)));
   };
   if (state.succeeded()) {
     add(terminal.paint(Color::green, state.message) + ", " +

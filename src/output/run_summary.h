@@ -31,7 +31,7 @@ std::string describe_verification(const run::RunState& state, const run::Ending&
 std::string describe_consumer_impact(const run::ConsumerReport& consumers);
 
 // Returns, for example, "R1 and R2 streams were offline for up to 2s"; empty if none was.
-std::string describe_outage(base::milliseconds longest, bool is_ongoing);
+std::string describe_outage(const cluster::Outages& outages);
 
 // Returns a sentence for each kind of unexpected exit of each server, with the log line of the last
 // crash: "During the run, B crashed (SIGKILL) on 2.14.5 (3 times)."

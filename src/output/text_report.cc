@@ -28,7 +28,7 @@ std::string report_header(const RunResult& result, int width) {
   if (state.reason && !state.succeeded()) add("", description_of(*state.reason).meaning);
   add("", state.message);
   add("traffic", traffic_sentence(result.traffic));
-  add("outage", describe_outage(result.longest_outage, result.is_outage_ongoing));
+  add("outage", describe_outage(result.outages));
   add("consumers", describe_consumer_impact(result.consumers));
   add("jetstream", jetstream_summary(result));
 

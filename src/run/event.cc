@@ -216,12 +216,14 @@ void map_fields(Ending& data, auto&& field) {
   field("remedies", data.remedies);
   field("faulty_servers", data.faulty_servers);
   field("consumers", data.consumers);
-  field("longest_outage", data.longest_outage);
-  field("outage_ongoing", data.is_outage_ongoing);
-  field("outage_began_earlier", data.outage_began_earlier);
-  field("longest_leaderless", data.longest_leaderless);
-  field("leaderless_stream", data.leaderless_stream);
-  field("unobserved", data.unobserved);
+  field("longest_outage", data.outages.longest);
+  field("outage_ongoing", data.outages.is_ongoing);
+  field("outage_began_earlier", data.outages.began_earlier);
+  field("longest_leaderless", data.outages.longest_leaderless);
+  field("leaderless_stream", data.outages.leaderless_stream);
+  field("unobserved", data.outages.unobserved);
+  field("longest_silence", data.outages.longest_silence);
+  field("silent_server", data.outages.silent_server);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_needs_repair", data.rollback_needs_repair);
   field("rollback_risks", data.rollback_risks);
@@ -243,7 +245,10 @@ struct JsonWriter {
 
   static Json write(const std::string& value) { return value; }
 
-  static Json write(base::milliseconds value) { return std::int64_t{value.count()}; }
+  template <class Rep, class Period>
+  static Json write(std::chrono::duration<Rep, Period> value) {
+    return std::int64_t{std::chrono::ceil<base::milliseconds>(value).count()};
+  }
 
   static Json write(Reason value) { return id_of(value); }
 
@@ -329,7 +334,8 @@ struct JsonReader {
 
   static void read(const Json& json, std::string& value) { value = json.text(); }
 
-  static void read(const Json& json, base::milliseconds& value) {
+  template <class Rep, class Period>
+  static void read(const Json& json, std::chrono::duration<Rep, Period>& value) {
     value = base::milliseconds(json.integer());
   }
 

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/proc.h"
 #include "cluster/diagnosis.h"
+#include "cluster/outages.h"
 #include "cluster/sample.h"
 #include "cluster/server_status.h"
 #include "findings/finding.h"
@@ -287,12 +288,7 @@ struct Ending {
   // The servers that are unavailable, or that there is evidence about.
   std::vector<std::string> faulty_servers = {};
   ConsumerReport consumers = {};
-  base::milliseconds longest_outage{};  // this and the next five: see cluster::Outages
-  bool is_outage_ongoing = false;
-  bool outage_began_earlier = false;
-  base::milliseconds longest_leaderless{};
-  std::string leaderless_stream = {};
-  base::milliseconds unobserved{};
+  cluster::Outages outages = {};  // of the whole run so far
   bool is_rollback_blocked = false;
   bool rollback_needs_repair = false;  // a rollback would wait for a fault that it cannot end
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back

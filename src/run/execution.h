@@ -81,7 +81,7 @@ struct Execution {
   // run_with_retries()).
   StepResult execute(const playbook::Step& step, const std::stop_token& stop);
 
-  // Executes a step that an abort or rollback can do without. Journals its failure, and fails only with
+  // Executes a step that is optional in an abort or rollback. Journals its failure, and fails only with
   // journal errors or ErrorCode::canceled.
   base::Result<void> try_to_execute(const playbook::Step& step);
 

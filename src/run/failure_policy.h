@@ -44,7 +44,7 @@ struct Incident {
   StepState step = StepState::revertible;
   Progress progress = Progress::incomplete;
   std::optional<NodePhase> phase = {};  // of the step's server, if that is a member
-  // A peer of the step's server is unavailable without having crashed, or lacks a route.
+  // A peer of the step's server is unavailable without having crashed, or has no route.
   bool has_faulty_peer = false;
   bool is_needed_for_quorum = false;  // the step's server; determined only before a revert
   bool is_evidence_stored = false;    // by a natsctl that was killed, so it may be outdated

@@ -236,7 +236,7 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
   if (!evidence.risks.empty() || has_diagnosis || reason == Reason::clients_missing) return {};
   if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
-  // The summary goes on to state the outage.
+  // The summary states the outage.
   if (const auto& outages = evidence.outages;
       outages.longest + outages.longest_leaderless + outages.unobserved + outages.longest_silence >
       base::nanoseconds())

@@ -106,7 +106,7 @@ bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faul
   });
 }
 
-// A revert would not mend a route, and its own gate would fail as well.
+// A revert would not restore a route, and its own gate would fail as well.
 bool is_mesh_incomplete(const plan::Plan& plan, const cluster::Snapshot& now) {
   return std::ranges::any_of(cluster::diagnose_cluster(plan, now), [](const auto& problem) {
     return problem.health == cluster::Health::no_route ||

@@ -16,7 +16,7 @@ class IncidentHandler {
   explicit IncidentHandler(Execution& run) : run_(run) {}
 
   // Decides on the response to a failed step (failure_policy.h), journals both, and carries it out.
-  // Returns nullopt if the run or its abort goes on. `took` is the time for which the step has
+  // Returns nullopt if the run or its abort continues. `took` is the time for which the step has
   // already waited.
   base::Result<EarlyOutcome> handle_failure(const playbook::Step& step,
                                             const Failure& failure,

@@ -7,7 +7,7 @@
 
 namespace run {
 
-// Responds to a failed step. Returns nullopt if the run goes on.
+// Responds to a failed step. Returns nullopt if the run continues.
 using FailureHandler =
     std::function<base::Result<EarlyOutcome>(const playbook::Step&, const Failure&)>;
 

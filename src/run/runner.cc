@@ -179,27 +179,12 @@ findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
   return found;
 }
 
-// Includes what the run had measured before it paused.
-void add_outages(Ending& ending,
-                 const cluster::Outages& outages,
-                 const std::vector<Event>& events) {
-  using std::chrono::ceil;
-  ending.longest_outage = ceil<base::milliseconds>(outages.longest);
-  ending.is_outage_ongoing = outages.is_ongoing;
-  ending.outage_began_earlier = outages.began_earlier;
-  ending.longest_leaderless = ceil<base::milliseconds>(outages.longest_leaderless);
-  ending.leaderless_stream = outages.leaderless_stream;
-  ending.unobserved = ceil<base::milliseconds>(outages.unobserved);
-
+cluster::Outages outages_so_far(const Execution& run) {
+  auto outages = run.context.flows->outages();
+  const auto& events = run.recorder.events();
   const auto paused = std::find_if(events.rbegin(), events.rend(), std::mem_fn(&Event::ending));
-  if (paused == events.rend()) return;
-  const auto& earlier = *paused->ending();
-  ending.longest_outage = std::max(ending.longest_outage, earlier.longest_outage);
-  ending.outage_began_earlier |= earlier.outage_began_earlier || earlier.is_outage_ongoing;
-  ending.unobserved += earlier.unobserved;
-  if (earlier.longest_leaderless <= ending.longest_leaderless) return;
-  ending.longest_leaderless = earlier.longest_leaderless;
-  ending.leaderless_stream = earlier.leaderless_stream;
+  if (paused != events.rend()) outages.merge(paused->ending()->outages);
+  return outages;
 }
 
 // Adds what the run has seen of the applications and the streams.
@@ -664,8 +649,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
                                  std::ranges::any_of(faults, blocks) ||
                                  std::ranges::any_of(problems, blocks);
-  const auto outages = run_.context.flows->outages();
-  add_outages(ending, outages, run_.recorder.events());
+  ending.outages = outages_so_far(run_);
 
   const auto doubts = find_skipped_messages(*run_.context.flows);
   if (!doubts.empty() && outcome.is_recorded)
@@ -679,7 +663,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .lag = outcome.failure ? outcome.failure->lag : gates::Lag(),
                                      .faults = faults,
                                      .problems = problems,
-                                     .outages = outages,
+                                     .outages = ending.outages,
                                      .now = now,
                                      .kept_for_quorum = outcome.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});

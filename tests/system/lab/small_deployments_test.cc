@@ -241,7 +241,8 @@ nodes:
     }
     cluster.hosts.cut_power("h3");
     const auto status = status_of("h1,h2,h3");
-    CHECK_MESSAGE(std::regex_search(status, std::regex("\na +2\\.[^\n]*healthy[^]*\nh3 +- +down")),
-                  status);
+    CHECK_MESSAGE(
+        std::regex_search(status, std::regex("\na +2\\.[^\n]*healthy[^]*\nh3 +- +not responding")),
+        status);
   }
 }

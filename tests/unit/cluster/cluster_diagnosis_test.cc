@@ -64,6 +64,14 @@ TEST_SUITE("cluster: diagnosis of the cluster") {
     CHECK(diagnoses().at(0).is_transient());
   }
 
+  TEST_CASE_FIXTURE(ClusterFixture, "a route pool is incomplete if both ends say so") {
+    servers.change("A", [](auto& server) { server.pool = 2; });
+    CHECK(diagnoses().empty());
+    servers.change("B", [](auto& server) { server.pool = 2; });
+    REQUIRE(states() == States{Health::no_route});
+    CHECK(diagnoses()[0].cause == "A has 2 of 3 route connections to B");
+  }
+
   TEST_CASE_FIXTURE(ClusterFixture, "waiting is not advised for a symptom of a missing route") {
     servers.change("B", [](auto& server) {
       server.healthy = false;

@@ -105,7 +105,8 @@ TEST_SUITE("cluster: diagnosis") {
   TEST_CASE_FIXTURE(DiagnosisFixture, "an operator is not told to start a Pod") {
     servers.change("D", [](auto& server) { server.up = false; });
     CHECK(diagnosis({.is_running = false}).remedy.starts_with("Start D"));
-    CHECK(diagnosis({.is_running = false, .is_pod = true}).remedy.starts_with("Kubernetes keeps"));
+    CHECK(
+        diagnosis({.is_running = false, .is_pod = true}).remedy.starts_with("Look for the cause"));
   }
 
   TEST_CASE_FIXTURE(DiagnosisFixture, "a server is isolated only if its peers reach each other") {
