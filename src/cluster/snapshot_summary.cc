@@ -51,6 +51,10 @@ plan::NodeView make_node_view(const Sample* sample) {
     view.groups = jsz.streams + jsz.consumers;
     view.streams = jsz.streams;
     view.stored = jsz.bytes;
+    for (const auto& account : jsz.account_details) {
+      for (const auto& stream : account.stream_detail)
+        view.subjects += stream.state.num_subjects;
+    }
   }
   return view;
 }
@@ -265,6 +269,11 @@ std::set<std::string> route_peers(const Sample& sample) {
   for (const auto& peer : sample.routez->peers)
     ids.insert(peer.remote_id);
   return ids;
+}
+
+int expected_pool_size(const nats::Varz& one, const nats::Varz& other) {
+  return std::max(1,
+                  std::min(one.cluster.pool_size.value_or(1), other.cluster.pool_size.value_or(1)));
 }
 
 std::uint64_t newest_route(const Sample& sample) {

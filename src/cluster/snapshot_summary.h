@@ -47,6 +47,10 @@ std::set<std::string> accepted_applications(const Sample& sample);
 // once.
 std::set<std::string> route_peers(const Sample& sample);
 
+// Returns the size of the route pool between two servers, which is 1 if either has no pool. Servers
+// with different pool sizes may not connect, which a compatibility rule reports.
+int expected_pool_size(const nats::Varz& one, const nats::Varz& other);
+
 // Returns the ID of the server's newest route connection, or 0 if it has no routes. The ID
 // increases whenever a route reconnects.
 std::uint64_t newest_route(const Sample& sample);

@@ -47,6 +47,7 @@ struct NodeView {
   std::uint64_t groups = 0;    // streams and consumers with a replica on this node
   std::uint64_t streams = 0;   // how many of `groups` are streams
   std::uint64_t stored = 0;    // total size of those streams, in bytes
+  std::uint64_t subjects = 0;  // of those streams
   // The platform's overhead for a restart, on top of the server's own shutdown and startup time.
   base::nanoseconds restart_time{};
   // The part of it during which no server runs; nullopt if that has no bound.

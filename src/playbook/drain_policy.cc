@@ -42,7 +42,7 @@ double max_disconnect_rate(const plan::Policy::Drain& drain, double clients) {
 
 DrainMethod choose_drain_method(std::int64_t total_clients, bool has_costly_authentication) {
   if (!has_many_clients(total_clients)) return DrainMethod::batches;
-  return has_costly_authentication ? DrainMethod::rate : DrainMethod::lame_duck_mode;
+  return has_costly_authentication ? DrainMethod::rate : DrainMethod::steady_rate;
 }
 
 bool can_disconnect_clients(const std::string& version) {
@@ -88,11 +88,12 @@ double estimate_clients_to_drain(const plan::Plan& plan,
 
 nanoseconds drain_time(const plan::Policy::Drain& drain, DrainMethod method, double clients) {
   constexpr nanoseconds kRampUp = 30s;  // see clients/disconnect_rate.h
+  constexpr nanoseconds kReactionAndReconnect = 4s;
   if (clients < 1) return {};
   if (method == DrainMethod::lame_duck_mode) return lame_duck_drain_time(drain, clients);
   if (method == DrainMethod::batches || clients <= kMaxIndividualMoves)
     return batched_drain_time(drain, clients);
-  return kRampUp +
+  return (method == DrainMethod::rate ? kRampUp : kReactionAndReconnect) +
          base::milliseconds(std::lround(1000 * clients / max_disconnect_rate(drain, clients)));
 }
 

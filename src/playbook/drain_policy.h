@@ -44,6 +44,7 @@ constexpr base::nanoseconds min_listing_interval(std::int64_t clients) {
 enum class DrainMethod {
   lame_duck_mode,  // by the server, at a fixed rate
   batches,         // by natsctl, which waits for each client
+  steady_rate,     // by natsctl, at the rate of lame duck mode, but without its grace period
   rate,            // by natsctl, at a rate that adapts to the load of the other servers
 };
 
@@ -56,8 +57,8 @@ inline constexpr int kFirstBatchInLameDuckMode = 8;
 double max_disconnect_rate(const plan::Policy::Drain& drain, double clients);
 
 // Chooses how to drain a server from which natsctl can disconnect clients. `total_clients` counts
-// those of all servers. In a large cluster, natsctl improves on lame duck mode only by slowing down
-// when authentication overloads the other servers.
+// those of all servers. In a large cluster, natsctl slows down if authentication could overload
+// the other servers.
 DrainMethod choose_drain_method(std::int64_t total_clients, bool has_costly_authentication);
 
 // Returns whether a server of this version can disconnect individual clients.

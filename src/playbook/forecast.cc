@@ -29,6 +29,8 @@ constexpr nanoseconds kRepeatedElection = 3s;
 constexpr nanoseconds kRepeatedStreamElections = 9s;
 // Before 2.11, each round returns half of the leaders to their server.
 constexpr nanoseconds kLeaderRound = 1s;
+// To write the index at a shutdown, and to load it. Measured with five million subjects on 2.14.5.
+constexpr nanoseconds kTimePerSubject = 1800ns;
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
 constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
 // Content verification makes each replica the leader in turn, and takes one round trip per message.
@@ -119,7 +121,8 @@ base::nanoseconds time_to_reopen_store(const plan::NodeView& node) {
   const auto groups = static_cast<std::int64_t>(node.groups);
   const auto consumers = groups - static_cast<std::int64_t>(node.streams);
   return shutdown_time(rules::kSlowShutdown.is_in(node.version) ? consumers : 0) +
-         kTimePerGroup * groups + transfer_time(node.stored, kLoadedBytesPerSecond);
+         kTimePerGroup * groups + kTimePerSubject * static_cast<std::int64_t>(node.subjects) +
+         transfer_time(node.stored, kLoadedBytesPerSecond);
 }
 
 base::nanoseconds shutdown_time(std::int64_t consumers) {

@@ -74,6 +74,7 @@ std::string drain_sentence(const plan::Plan& plan, const Forecast& forecast) {
   };
   describe(DrainMethod::batches, "in batches, as fast as the other servers can accept clients");
   describe(DrainMethod::rate, "at a rate that the other servers can authenticate");
+  describe(DrainMethod::steady_rate, "at the rate of lame duck mode, during its grace period");
   describe(DrainMethod::lame_duck_mode, "in lame duck mode, one client at a time");
   return text;
 }

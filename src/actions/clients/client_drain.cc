@@ -49,6 +49,7 @@ using base::Result;
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // Client libraries retry after 2 s.
 constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
+constexpr base::nanoseconds kLameDuckArrivalTimeout = std::chrono::milliseconds(2500);
 // Rate limit for clients whose authentication progress is not visible in monitoring. A bcrypt check
 // takes up to 0.25 s of CPU time.
 constexpr int kHiddenAuthsPerBatch = 4;
@@ -162,9 +163,11 @@ class ClientDrain {
 
   DrainResult run() {
     auto done = select_clients();
-    if (done && selected_ && selected_->empty()) return result_;
-    if (done && mode_ == ServerMode::normal) done = prepare();
-    if (done) done = close_in_batches();
+    const bool has_work = !selected_ || !selected_->empty();
+    if (done && has_work) done = prepare();
+    if (done && has_work) done = close_in_batches();
+    // That leaves the clients that were not selected, and those that connect from now on.
+    if (done) result_.needs_closed_port = can_close_port_;
     if (done && !spared_.empty())
       done =
           Error(ErrorCode::refused, "the auth callout service keeps reconnecting to this server");
@@ -174,13 +177,14 @@ class ClientDrain {
 
  private:
   // In a large cluster, limits the drain to the busiest clients, since only they lose fewer
-  // messages with a timed disconnect. Lame duck mode disconnects the others at its own rate.
+  // messages with a timed disconnect. The others follow once the client port is closed.
   Result<void> select_clients() {
-    if (!mover_.moves_by_rate() || if_not_moved_ == IfNotMoved::retry) return {};
-    if (mode_ == ServerMode::normal &&
-        playbook::choose_drain_method(total_clients_,
+    if (!mover_.moves_by_rate() || if_not_moved_ == IfNotMoved::retry ||
+        mode_ == ServerMode::lame_duck)
+      return {};
+    if (playbook::choose_drain_method(total_clients_,
                                       config::has_costly_authentication(context_.plan)) !=
-            playbook::DrainMethod::lame_duck_mode)
+        playbook::DrainMethod::steady_rate)
       return {};
     auto clients = clients::quietest_first(TRY(clients_to_move(context_.poller, node_)));
     if (std::ssize(clients) <= playbook::kMaxIndividualMoves) return {};
@@ -209,6 +213,12 @@ class ClientDrain {
   }
 
   Result<void> prepare() {
+    if (mode_ == ServerMode::lame_duck) {
+      if (!mover_.moves_by_rate()) return {};
+      // The server has notified them, and would soon disconnect them at this rate anyway.
+      mover_.skip_slow_start();
+      return wait_while_clients_leave(TRY(context_.poller.clients(node_)));
+    }
     if (const auto services = clients::find_auth_callouts(context_.poller)) {
       for (const auto& [account, instances] : *services)
         TRY(move_auth_callout(account, instances));
@@ -278,7 +288,6 @@ class ClientDrain {
       if (clients.empty()) return {};
       if (are_few_newcomers(clients, newest_notified)) {
         result_.newcomers = static_cast<int>(clients.size());
-        result_.needs_closed_port = can_close_port_;
         return {};
       }
 
@@ -296,9 +305,15 @@ class ClientDrain {
       TRY(expect_new_clients(context_, node_, clients, newest_client_));
       const auto batch =
           mover_.choose(clients, all, returned > 0 ? returned : static_cast<int>(clients.size()));
+      ++result_.batches;
+      // The server's streams are offline, so it must not wait for the last clients to reconnect.
+      if (mode_ == ServerMode::lame_duck && batch.size() == clients.size() &&
+          !mover_.moves_by_rate()) {
+        result_.clients += static_cast<int>(batch.size());
+        return disconnect(context_, node_, batch, mode_);
+      }
       const auto arrivals = TRY(mover_.move(node_, batch, all));
       result_.clients += arrivals.moved;
-      ++result_.batches;
       base::report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
 
@@ -558,7 +573,9 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
       arrivals.moved += static_cast<int>(arrivals.missing.size());
       arrivals.missing.clear();
     }
-    return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
+    return arrivals.missing.empty() ||
+           context_.clock.now() - last_arrival >=
+               (mode_ == ServerMode::normal ? kArrivalTimeout : kLameDuckArrivalTimeout);
   };
 
   TRY(context_.wait_until({.progress = node + ": waiting for clients to reconnect",

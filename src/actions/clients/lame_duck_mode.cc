@@ -36,6 +36,9 @@ constexpr auto kNoticePollInterval = std::chrono::milliseconds(20);
 constexpr auto kUnobservedNoticeDelay =
     std::chrono::seconds(1);  // if the notification cannot be observed
 
+constexpr std::size_t kMaxStragglers = 8;
+constexpr auto kTimeToLeave = std::chrono::milliseconds(500);
+
 // Extra time for natsctl to try gentler signals before the platform kills the server.
 constexpr auto kEscalationTime = std::chrono::seconds(20);
 
@@ -128,6 +131,8 @@ class GracePeriod {
   // Must be constructed before the server enters lame duck mode.
   GracePeriod(const Context& context, const std::string& node) : context_(context), node_(node) {
     const auto now = context_.poller.cached();
+    const auto* own = now.find(node);
+    has_streams_ = own != nullptr && own->jetstream && own->jetstream->jsz.streams > 0;
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
       const auto* sample = now.find(peer->name);
       if (peer->name == node || !sample || !sample->varz) continue;
@@ -138,9 +143,25 @@ class GracePeriod {
   }
 
   bool has_begun() {
-    if (advertised_ == 0) return has_been_in_lame_duck_mode();
-    const auto now = advertised_ ? count_advertised() : std::nullopt;
-    return now && *now < *advertised_;
+    if (begun_) return true;
+    const auto now = advertised_ > 0U ? count_advertised() : std::nullopt;
+    if (advertised_ == 0U ? has_been_in_lame_duck_mode() : now && *now < *advertised_)
+      begun_ = context_.clock.now();
+    return begun_.has_value();
+  }
+
+  // Returns whether the server need not wait for this many clients. Its streams are offline
+  // meanwhile, and so few clients cause no burst of reconnects. Clients that handle the notification
+  // leave within milliseconds. A server that advertises nothing may be behind a load balancer, which
+  // needs the time to notice.
+  bool can_end_with(std::size_t clients) {
+    const bool are_few = has_streams_ && context_.plan.policy.drain.adaptive && advertised_ > 0U &&
+                         clients <= kMaxStragglers;
+    had_clients_ |= clients > 0;
+    if (clients > 0 && !are_few) return false;
+    // A server that had no clients exits by itself.
+    return has_begun() &&
+           ((clients == 0 && had_clients_) || context_.clock.now() - *begun_ >= kTimeToLeave);
   }
 
  private:
@@ -166,7 +187,10 @@ class GracePeriod {
 
   const Context& context_;
   const std::string node_;
+  bool has_streams_ = false;
+  bool had_clients_ = false;
   std::optional<base::Time> since_;
+  std::optional<base::Time> begun_;
   std::string peer_;
   std::optional<std::size_t> advertised_;
 };
@@ -193,18 +217,20 @@ StepResult stop_and_record(Context& context,
   }
   if (!is_evicted) TRY(enter_lame_duck_mode(context, node, server.id, limit));
 
-  bool is_unused = false;
+  bool is_done = false;
   auto exited = recorder.wait_for_exit(server.id, limit, [&] {
-    if (moves_rest && grace.has_begun()) {
+    const auto remaining = recorder.remaining();
+    if (moves_rest && remaining != 0U && grace.has_begun()) {
       moves_rest = false;
       drain_in_lame_duck_mode(context, node);
+      return false;
     }
-    is_unused = recorder.have_all_left() && grace.has_begun();
-    return is_unused || stranded.are_among(recorder.closed());
+    is_done = remaining && grace.can_end_with(*remaining);
+    return is_done || stranded.are_among(recorder.closed());
   });
   if (exited || exited.error().code != ErrorCode::timeout) return exited;
 
-  if (!is_unused)
+  if (!is_done)
     context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
   return stop_with_escalation(context, node, server.id);
 }

@@ -263,10 +263,7 @@ Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
                                           base::nanoseconds limit,
                                           const std::function<bool()>& should_give_up) {
   return actions::wait_for_exit(context_, node_, id, limit, [&] {
-    const bool had_clients = has_clients_;
     poll();
-    if (had_clients && !has_clients_)
-      have_all_left_ = std::ranges::count(closed_, "Server Shutdown", &nats::ConnInfo::reason) == 0;
     return should_give_up && should_give_up();
   });
 }
@@ -282,11 +279,10 @@ bool DrainRecorder::needs_client_list() {
 }
 
 void DrainRecorder::poll() {
-  if (!has_clients_) return;
   if (needs_client_list()) {
     const auto open = context_.poller.clients(node_.name);
     if (!open) return accepted_connections_.reset();
-    has_clients_ = !std::ranges::all_of(*open, cluster::is_leaf_node);
+    remaining_ = std::ranges::count_if(*open, std::not_fn(cluster::is_leaf_node));
     const auto previous = std::exchange(newest_client_, max_connection_id(*open, newest_client_));
     if (newest_client_ > previous)
       static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));

@@ -67,17 +67,15 @@ class DrainRecorder {
   // Returns the connections that the server has closed, as of the last poll of wait_for_exit().
   const std::vector<nats::ConnInfo>& closed() const { return closed_; }
 
-  // Returns whether every client left on its own during wait_for_exit(), so that the server did not
-  // have to close any connections.
-  bool have_all_left() const { return have_all_left_; }
+  // Returns how many clients the server had in the last poll that listed them, without leaf nodes.
+  std::optional<std::size_t> remaining() const { return remaining_; }
 
   // Records which clients closed their own connection or have already reconnected. Call it after
   // the server has exited.
   void finish();
 
  private:
-  // Polls the server's connections, tolerating its exit at any time. Does nothing once all clients
-  // have left.
+  // Polls the server's connections, tolerating its exit at any time.
   void poll();
 
   // In a large cluster, the list is needed only if the server has accepted a connection since the
@@ -88,8 +86,7 @@ class DrainRecorder {
   const plan::Node& node_;
   std::uint64_t newest_client_ = 0;
   std::optional<std::int64_t> accepted_connections_;
-  bool has_clients_ = true;
-  bool have_all_left_ = false;
+  std::optional<std::size_t> remaining_;
   std::vector<nats::ConnInfo> closed_;
 };
 

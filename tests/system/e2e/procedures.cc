@@ -183,7 +183,6 @@ std::string TrialCluster::upgrade() const {
     case Procedure::natsctl:
       const auto* command = trial_.from == trial_.to ? "restart" : "upgrade";
       std::vector<std::string> arguments = {command, "--yes", cluster_.plan()};
-      if (!trial_.has_scaling_budget) arguments.emplace_back("--keep-online=all");
       const auto result = cluster_.natsctl(arguments);
       if (result.exit_code != 0) throw std::runtime_error("natsctl upgrade: " + result.text);
       return result.text;

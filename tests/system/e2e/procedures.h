@@ -41,8 +41,7 @@ struct Trial {
   bool jetstream = false;
   std::string accounts = {};         // replaces the default accounts in every config
   std::vector<int> leaf_ports = {};  // one for each server, or none
-  bool has_scaling_budget = true;
-  bool rebalance = true;  // policy.rebalance
+  bool rebalance = true;             // policy.rebalance
 };
 
 struct TrialResult {

@@ -126,7 +126,6 @@ void measure(const std::string& table,
                  .stable_for = {},
                  .jetstream = true}};
   Method natsctl{"natsctl", {.system_account = false, .stable_for = stable_for, .jetstream = true}};
-  natsctl.trial.has_scaling_budget = false;
   manual.trial.from = natsctl.trial.from = from;
   manual.trial.to = natsctl.trial.to = to;
   Method recovery{"server recovery only", manual.trial};

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/e2e/bench/stream_load.h"
 
+#include "base/clock.h"
 #include "tests/support/eventually.h"
 #include "tests/system/e2e/jetstream_client.h"
 
 #include <algorithm>
+#include <deque>
 #include <future>
 #include <stdexcept>
 
@@ -175,6 +177,19 @@ class KeyWatcher {
   kvWatcher* watcher_ = nullptr;
 };
 
+// Opens a connection every second, on the servers in turn, and closes it after 15 seconds.
+void churn(const std::stop_token& stop, std::vector<std::string> servers) {
+  constexpr std::size_t kOpenConnections = 15;
+  std::deque<std::unique_ptr<net::NatsConnection>> connections;
+  while (base::current_clock().wait(1s, stop)) {
+    std::ranges::rotate(servers, servers.begin() + 1);
+    auto opened = net::NatsConnection::open(
+        {.servers = {servers.front()}, .name = "job", .auth = {}, .events = {}});
+    if (opened) connections.push_back(*std::move(opened));
+    if (connections.size() > kOpenConnections) connections.pop_front();
+  }
+}
+
 }  // namespace
 
 StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>& servers) {
@@ -191,6 +206,7 @@ StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>&
   }
   consumers_.emplace_back(
       [this, server = servers.front()](const std::stop_token& stop) { watch(stop, server); });
+  publishers_.emplace_back([servers](const std::stop_token& stop) { churn(stop, servers); });
   js_consumers_.emplace(
       "consume.mjs",
       fmt::format("{}", fmt::join(servers, ",")),

@@ -36,7 +36,7 @@ struct StreamLoadResult {
 
 // Three streams with three replicas and their durable consumers. Each stream has a publisher, a pull
 // consumer on libnats and one on nats.js. The other consumers are idle. There are also an ordered consumer
-// and a reader of a mirror on nats.js, and the watcher of a key-value bucket on libnats.
+// and a reader of a mirror on nats.js, and the watcher of a key-value bucket on libnats. A short-lived client connects every second.
 class StreamLoad {
  public:
   // Creates them, and returns when messages flow. Throws if that fails.
