@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -11,7 +12,9 @@
 #include "config/flows.h"
 #include "config/server_settings.h"
 #include "net/nats_connection.h"
+#include "net/nats_connection_error.h"
 #include "net/secret.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 #include <array>
@@ -235,27 +238,35 @@ void add_changed_settings(ConfigChanges& changes,
   }
 }
 
+base::Result<void> try_login(const RunningNode& running,
+                             plan::Auth auth,
+                             std::string password = {}) {
+  const auto& own = running.input.plan.auth;
+  if (auth.ca.empty()) auth.ca = own.ca;
+  if (auth.tls_name.empty()) auth.tls_name = own.tls_name;
+  TRY(net::NatsConnection::open({.servers = {net::client_url(running.node)},
+                                 .name = cluster::kRequestClientName,
+                                 .auth = std::move(auth),
+                                 .generated = {.password = std::move(password)},
+                                 .reconnect = net::ConnectSettings::Reconnect::none,
+                                 .events = {}}));
+  return {};
+}
+
 // Detects a changed password or token. Servers do not expose their secrets, but if the plan's
 // credentials work, they are the current ones.
-void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan::Auth auth) {
+void add_changed_secret(ConfigChanges& changes,
+                        const RunningNode& running,
+                        const plan::Auth& auth) {
   const auto auth_settings = running.config.client_auth();
   if (!auth_settings || !auth_settings->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
   if (!secret || secret->empty() || *secret == auth_settings->passwords.at(auth.user)) return;
-
-  const auto what =
-      auth.user.empty() ? "the client token" : fmt::format("the password of user {}", auth.user);
-  net::ConnectSettings settings;
-  settings.servers = {net::client_url(running.node)};
-  settings.name = cluster::kRequestClientName;
-  if (auth.ca.empty()) auth.ca = running.input.plan.auth.ca;
-  if (auth.tls_name.empty()) auth.tls_name = running.input.plan.auth.tls_name;
-  settings.auth = std::move(auth);
-  settings.reconnect = net::ConnectSettings::Reconnect::none;
-  if (!net::NatsConnection::open(settings)) return;  // check_credentials() reports it
-  changes.push_back({"authorization",
-                     "changes " + what,
-                     "Clients using the current credentials would be rejected."});
+  if (!try_login(running, auth)) return;  // check_credentials() reports it
+  changes.push_back(
+      {"authorization",
+       auth.user.empty() ? "changes the client token" : "changes the password of user " + auth.user,
+       "Clients using the current credentials would be rejected."});
 }
 
 // Streams belong to an account. If the next start disables JetStream for it, they remain on disk,
@@ -296,6 +307,43 @@ std::set<std::string> users_with_new_password(const RunningNode& running,
       users.insert(user);
   }
   return users;
+}
+
+// A Pod may have started with earlier values of the variables that natsctl reads.
+bool may_have_new_secrets(const RunningNode& running) {
+  const auto* present = running.config.replaced();
+  return platform::uses_pod_template(running.node) ||
+         config::find_pending_edit({running.node, running.varz, running.executor, &running.host},
+                                   present ? *present : running.config);
+}
+
+// Returns the connected users whose next password the server rejects now. That reveals a password
+// that was changed in place, where no file has the previous one. A user who is not allowed to
+// connect as natsctl does, such as one for MQTT, has no such connection and is not tried.
+std::set<std::string> find_rejected_passwords(const RunningNode& running,
+                                              const config::AuthSettings& next,
+                                              const std::vector<nats::ConnInfo>& clients) {
+  constexpr std::size_t kMaxConcurrentLogins = 8;
+  std::set<std::string> connected;
+  for (const auto& client : clients) {
+    if ((client.type.empty() || client.type == "nats") && !cluster::is_leaf_node(client) &&
+        !cluster::is_natsctl_client(client) && !client.authorized_user.empty() &&
+        next.passwords.contains(client.authorized_user))
+      connected.insert(client.authorized_user);
+  }
+  if (connected.empty() || !may_have_new_secrets(running)) return {};
+
+  const std::vector users(connected.begin(), connected.end());
+  const auto& own = running.input.plan.auth;
+  const auto logins = base::map_concurrently(users, kMaxConcurrentLogins, [&](const auto& user) {
+    return try_login(
+        running, {.user = user, .cert = own.cert, .key = own.key}, next.passwords.at(user));
+  });
+  std::set<std::string> rejected;
+  for (std::size_t i = 0; i < users.size(); ++i) {
+    if (!logins[i] && net::is_login_rejected(logins[i].error())) rejected.insert(users[i]);
+  }
+  return rejected;
 }
 
 // Detects leaf nodes that the new config would reject. They stay connected through a reload, and
@@ -346,8 +394,9 @@ void add_lost_clients(ConfigChanges& changes,
 
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
-  const auto with_new_password =
-      users_with_new_password(running, &config::ServerConfig::client_auth);
+  auto with_new_password = users_with_new_password(running, &config::ServerConfig::client_auth);
+  if (with_new_password.empty())
+    with_new_password = find_rejected_passwords(running, *auth_settings, clients);
   for (const auto& client : clients) {
     if (!config::uses_client_auth(client, running.config)) continue;
     const auto next = with_new_password.contains(client.authorized_user)
@@ -356,6 +405,10 @@ void add_lost_clients(ConfigChanges& changes,
     if (next == config::account_of(client)) continue;
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
     (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));
+  }
+  for (auto* names : {&rejected, &moved}) {
+    std::ranges::sort(*names);
+    names->erase(std::unique(names->begin(), names->end()), names->end());
   }
 
   if (!rejected.empty()) {
@@ -414,12 +467,60 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
   return {};
 }
 
+// A route URL may leave out the domain, as those of the official Helm chart do.
+bool leads_to(const std::string& url, const plan::Node& node) {
+  const auto address = plan::parse_address(url);
+  return address && address->port == node.route.port &&
+         (node.route.host + ".").starts_with(address->host + ".");
+}
+
+std::vector<std::string> next_routes(const Input& input, const std::string& node) {
+  const auto config = input.configs.find(node);
+  if (config == input.configs.end() || !config->second)
+    return input.now.find(node)->varz->cluster.urls;
+  std::vector<std::string> urls;
+  for (const auto& url : config->second->routes())
+    urls.push_back(url.address().text());
+  return urls;
+}
+
+// Returns whether the server will dial `peer`. A new URL that natsctl cannot assign may lead there.
+bool will_dial(const Input& input, const std::string& node, const plan::Node& peer) {
+  return std::ranges::any_of(next_routes(input, node), [&](const std::string& url) {
+    const auto is_its_url = [&](const plan::Node& member) { return leads_to(url, member); };
+    return is_its_url(peer) || (!base::contains(input.now.find(node)->varz->cluster.urls, url) &&
+                                std::ranges::none_of(input.plan.nodes, is_its_url));
+  });
+}
+
+// A reload closes the routes whose URLs it removes. Unlike a restart, it causes no gossip that would
+// connect the two servers again. Source: nats-server server/reload.go, routesOption.
+void add_lost_routes(ConfigChanges& changes, const RunningNode& running) {
+  const auto& input = running.input;
+  if (input.phase != CheckPhase::before_reload) return;
+  std::vector<std::string> lost;
+  for (const auto& peer : input.plan.nodes) {
+    const auto* sample = input.now.find(peer.name);
+    const auto is_its_url = [&](const std::string& url) { return leads_to(url, peer); };
+    if (peer.name != running.node.name && sample != nullptr && sample->varz &&
+        std::ranges::any_of(running.varz.cluster.urls, is_its_url) &&
+        !will_dial(input, running.node.name, peer) && !will_dial(input, peer.name, running.node))
+      lost.push_back(peer.name);
+  }
+  if (lost.empty()) return;
+  changes.push_back({"cluster.routes",
+                     "removes the route to " + base::first_few(lost, 5),
+                     "Their clients would no longer receive each other's messages.",
+                     "Keep the routes until these servers have left the cluster."});
+}
+
 base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
   const auto accounts = TRY(running.input.poller->accounts(running.node.name));
   const auto clients = TRY(running.input.poller->clients(running.node.name));
   ConfigChanges changes;
   add_changed_settings(changes, running, accounts);
   add_hidden_streams(changes, running);
+  add_lost_routes(changes, running);
   add_lost_clients(changes, running, clients);
   TRY(add_lost_leaf_nodes(changes, running));
   add_changed_secret(changes, running, running.input.plan.auth);

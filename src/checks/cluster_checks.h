@@ -40,7 +40,7 @@ findings::Findings check_clients(const Input& input);
 // server.
 findings::Findings check_auth_callouts(const Input& input);
 
-// Returns whether a member is silent, starting or out of service, or lacks a route. check_cluster()
+// Returns whether a member is silent, starting or out of service, or has no route. check_cluster()
 // reports that as an error, so the checks that would only find its symptoms are skipped.
 bool has_outage(const Input& input);
 

@@ -424,7 +424,15 @@ int with_review(const Settings& settings,
 }  // namespace
 
 std::string overview_of(const Session& session, const Review& review, run::Approve approve) {
+  const bool has_controller =
+      !session.executors.at(review.plan.nodes.front().name)->describe_controller().empty();
   return operation_for(review).overview(session, review) +
+         (has_controller
+              ? output::wrap(
+                    "The natsctl controller manages this StatefulSet. It waits for this "
+                    "run, and then rolls out the Pod template again if the servers differ from it.",
+                    session.settings.terminal().width)
+              : "") +
          output::overview_of_approval(approve, review.preview.steps, session.settings.terminal());
 }
 

@@ -8,6 +8,7 @@
 #include "cluster/diagnosis.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/io/inspect_server.h"
+#include "cluster/logins.h"
 #include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
@@ -239,9 +240,38 @@ base::Json problems_json(const Settings& settings,
                                                   settings.cluster_arguments,
                                                   settings.state_dir_option()))
       json.set("command", option.command);
+    if (problem.command) json.set("arguments", problem.command->arguments);
     list.push(std::move(json));
   }
   return list;
+}
+
+// Listing all connections is a load on a large server, and only a rejection makes it necessary.
+base::Result<cluster::Logins> fetch_logins(const cluster::Poller& poller,
+                                           const cluster::Sample& sample) {
+  auto all = TRY(poller.closed_clients(sample.node));
+  const auto leafz = sample.leafz.value_or(nats::Leafz());
+  for (const auto& leaf : leafz.leafs)
+    all.push_back({.kind = "Leafnode", .name = leaf.name});
+  const bool has_rejections = !cluster::summarize_logins(*sample.varz, all).rejected.empty();
+  if (has_rejections) std::ranges::move(TRY(poller.clients(sample.node)), std::back_inserter(all));
+  auto logins = cluster::summarize_logins(*sample.varz, all);
+  if (!has_rejections && sample.clients)
+    logins.accepted.insert(sample.clients->applications.begin(),
+                           sample.clients->applications.end());
+  return logins;
+}
+
+// The controller detects lockouts with this. Omits a server that does not respond.
+base::Json logins_json(const Session& session, const cluster::Snapshot& now) {
+  auto json = base::Json::object();
+  for (const auto& node : session.plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (sample == nullptr || !sample->varz) continue;
+    if (const auto logins = fetch_logins(*session.poller, *sample))
+      json.set(node.name, logins->to_json());
+  }
+  return json;
 }
 
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
@@ -280,7 +310,10 @@ int print_status(Session session, LiveRun& live_run) {
     json.set("problems", problems_json(session.settings, problems, snapshot));
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
-    if (!controller.empty()) json.set("controller", controller);
+    if (!controller.empty()) {
+      json.set("controller", controller);
+      json.set("logins", logins_json(session, now));
+    }
     if (unfinished.record) json.set("unfinished_run", to_json(*unfinished.record));
     output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
                                                                        : json.dump());

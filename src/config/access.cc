@@ -161,6 +161,15 @@ std::vector<std::string> access_differences(const ServerConfig& a, const ServerC
   return diff_named_values(access_settings(a), access_settings(b), describe_setting);
 }
 
+std::string access_text(const ServerConfig& config) {
+  auto settings = ConfigValue::list({});
+  for (const auto key : kAccessKeys)
+    settings.items().push_back(value_at(config.tree(), std::string(key)));
+  for (const auto* key : {"leafnodes", "mqtt", "websocket"})
+    settings.items().push_back(value_at(config.tree(), key));
+  return sort_key(settings);
+}
+
 std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
   constexpr std::pair<const char*, const char*> kBlocks[] = {
       {"authorization", "client authentication"},

@@ -17,6 +17,9 @@ namespace config {
 // if the configs are equivalent.
 std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b);
 
+// Returns the settings that decide which clients and leaf nodes a server accepts, with their secrets.
+std::string access_text(const ServerConfig& config);
+
 // Returns what the config's secrets are used for, such as "client authentication", "routes" or
 // "stored streams".
 std::vector<std::string> protected_by_secrets(const ServerConfig& config);

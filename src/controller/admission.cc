@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "base/workers.h"
 #include "controller/decision.h"
-#include "net/http_client.h"
+#include "controller/pod_monitoring.h"
 #include "playbook/maintenance.h"
 
 #include <algorithm>
@@ -168,30 +168,7 @@ Json answer_review(const Json& review, const Admission& admission) {
 }
 
 base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
-  constexpr int kDefaultPort = 8222;
-  constexpr std::size_t kMaxBytes = 64 * 1024;
-  if (!pod.running) return base::Error(base::ErrorCode::not_found, "the Pod is not running");
-
-  net::HttpClient::Server server{
-      .host = pod.address, .port = kDefaultPort, .max_response_bytes = kMaxBytes};
-  const auto& spec = pod.object["spec"];
-  const auto container = platform::server_container(spec);
-  for (const auto& port : platform::container_in(spec, container)["ports"].items()) {
-    if (port["name"].text().starts_with("monitor"))
-      server.port = static_cast<int>(port["containerPort"].integer());
-  }
-
-  const auto limit = std::chrono::seconds(3);
-  const net::HttpRequest request{.path = "/jsz", .timeout = limit, .max_duration = limit};
-  auto response = net::HttpClient(server).request(request);
-  if (response.status == 400) {  // Go's answer to plain HTTP on a port with TLS
-    server.tls.emplace();
-    server.trusts_any_certificate = true;
-    response = net::HttpClient(server).request(request);
-  }
-  if (response.status != 200)
-    return base::Error(base::ErrorCode::io, "the request for /jsz failed");
-  return TRY(Json::parse(response.body))["streams"].integer();
+  return TRY(fetch_endpoint(pod, "/jsz"))["streams"].integer();
 }
 
 }  // namespace controller

@@ -5,12 +5,12 @@
 #include "base/contains.h"
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
 #include "commands/run_controls.h"
 #include "controller/admission.h"
-#include "controller/leader_election.h"
-#include "controller/reconciler.h"
+#include "controller/control_loop.h"
 #include "output/console.h"
 #include "web/http_server.h"
 
@@ -23,8 +23,6 @@ namespace controller {
 
 namespace {
 
-constexpr base::nanoseconds kIdleInterval = std::chrono::seconds(3);
-constexpr base::nanoseconds kBusyInterval = std::chrono::milliseconds(500);
 constexpr std::size_t kMaxReviewBytes = 512 * 1024;  // a review holds the old and new StatefulSet
 
 // Requests to an unavailable API server are retried for two minutes.
@@ -32,49 +30,6 @@ constexpr auto kMaxStepDuration = std::chrono::minutes(10);
 constexpr auto kMaxReviewDuration = std::chrono::seconds(5);
 // A Service still sends requests to a terminating Pod for a moment.
 constexpr auto kShutdownDelay = std::chrono::seconds(3);
-
-// The result of the last reconciliation pass, shared with the HTTP server threads.
-struct View {
-  std::vector<Workload> workloads;
-  std::map<std::string, int> unprepared = {};
-  bool is_leader = false;
-  base::Time time = base::current_clock().now();
-};
-
-std::string controller_metrics(const View& view) {
-  std::string states =
-      "# HELP natsctl_controller_state 1 for the StatefulSet's current state, 0 for all other "
-      "states.\n# TYPE natsctl_controller_state gauge\n";
-  std::string outdated =
-      "# HELP natsctl_controller_outdated_pods Number of Pods with an outdated template.\n# TYPE "
-      "natsctl_controller_outdated_pods gauge\n";
-  std::string unprepared =
-      "# HELP natsctl_controller_unprepared_disruptions_total Pods evicted or deleted without "
-      "being drained.\n# TYPE natsctl_controller_unprepared_disruptions_total counter\n";
-
-  for (const auto& workload : view.workloads) {
-    const auto& name = workload.set.name;
-    unprepared +=
-        fmt::format("natsctl_controller_unprepared_disruptions_total{{statefulset=\"{}\"}} {}\n",
-                    name,
-                    view.unprepared.contains(name) ? view.unprepared.at(name) : 0);
-    for (const auto state : platform::kControllerStates) {
-      states += fmt::format("natsctl_controller_state{{statefulset=\"{}\",state=\"{}\"}} {:d}\n",
-                            workload.set.name,
-                            state,
-                            state == name_of(workload.status.state));
-    }
-    outdated += fmt::format("natsctl_controller_outdated_pods{{statefulset=\"{}\"}} {}\n",
-                            workload.set.name,
-                            workload.outdated_pods().size());
-  }
-
-  return states + outdated + unprepared +
-         fmt::format(
-             "# HELP natsctl_controller_leader 1 on the replica that runs rollouts and drains.\n# "
-             "TYPE natsctl_controller_leader gauge\nnatsctl_controller_leader {:d}\n",
-             view.is_leader);
-}
 
 // Serves the metrics, the probes and the webhook.
 class Endpoints {
@@ -115,7 +70,7 @@ class Endpoints {
 
  private:
   web::HttpResponse report(const web::HttpRequest& request) const {
-    if (request.path == "/metrics") return {.body = controller_metrics(*view())};
+    if (request.path == "/metrics") return {.body = to_metrics(*view())};
     if (request.path != "/healthz")
       return {.status = 404, .body = "not found; use /metrics or /healthz\n"};
     if (base::current_clock().now() - view()->time < kMaxStepDuration) return {.body = "ok\n"};
@@ -179,33 +134,6 @@ class Endpoints {
   std::unique_ptr<web::HttpServer> webhook_;
 };
 
-// Runs until a signal. `election` is null for a single replica.
-void reconcile_until_stopped(Reconciler reconciler,
-                             LeaderElection* election,
-                             Evictions& evictions,
-                             Endpoints& endpoints) {
-  const auto step = [&]() -> base::Result<void> {
-    const bool is_leader = election == nullptr || TRY(election->update());
-    if (election != nullptr && is_leader != endpoints.view()->is_leader)
-      output::print_line(is_leader ? "this replica is now the leader"
-                                   : "another replica is now the leader");
-    auto workloads =
-        TRY(reconciler.step(is_leader ? Reconciler::Role::leader : Reconciler::Role::standby));
-    return endpoints.serve({std::move(workloads), reconciler.unprepared(), is_leader});
-  };
-
-  auto due = base::current_clock().now();
-  static_cast<void>(base::wait_until({.interval = kBusyInterval}, [&] {
-    if (!evictions.take_new_eviction_flag() && !reconciler.is_busy() &&
-        base::current_clock().now() < due)
-      return false;
-    if (const auto done = step(); !done && done.error().code != base::ErrorCode::canceled)
-      output::print_error(done.error().what);
-    due = base::current_clock().now() + kIdleInterval;
-    return false;
-  }));
-}
-
 // Returns the arguments to forward to child runs, such as the namespace and credentials.
 std::vector<std::string> arguments_for_runs(const std::vector<std::string>& arguments) {
   static const std::vector<std::string> own = {"--listen",
@@ -224,6 +152,16 @@ std::vector<std::string> arguments_for_runs(const std::vector<std::string>& argu
     }
   }
   return kept;
+}
+
+// The generation does not cover ConfigMaps and Secrets. Skips those that the user may not read.
+base::Result<bool> has_seen_sources(platform::Kubectl& kubectl, const Workload& workload) {
+  const auto seen = base::split(workload.versions, ',');
+  const auto sources =
+      TRY(platform::read_server_sources(kubectl, workload.set.object["spec"]["template"]["spec"]));
+  return std::ranges::all_of(sources, [&](const platform::ServerSource& source) {
+    return base::contains(seen, source.object["metadata"]["resourceVersion"].text());
+  });
 }
 
 bool is_usage_error(const base::Error& error) {
@@ -258,15 +196,22 @@ int run_controller(const commands::Settings& settings, const ControllerOptions& 
                                    platform::kControllerLabel));
 
   Endpoints endpoints(options, kubectl, evictions);
-  if (const auto served = endpoints.serve({*std::move(first)}); !served)
+  const View view{*std::move(first)};
+  if (const auto served = endpoints.serve(view); !served)
     return output::fail(served.error(), run::kUsageError);
 
   LeaderElection election(kubectl, options.lease, identity);
-  reconcile_until_stopped(
-      {kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url}},
-      options.lease.empty() ? nullptr : &election,
-      evictions,
-      endpoints);
+  {
+    // Its run must have ended before another replica takes over.
+    Reconciler reconciler(
+        kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url});
+    ControlLoop{kubectl,
+                reconciler,
+                evictions,
+                options.lease.empty() ? nullptr : &election,
+                std::bind_front(&Endpoints::serve, &endpoints)}
+        .run(view);
+  }
 
   const base::CleanupScope cleanup;
   election.resign();
@@ -290,11 +235,13 @@ int wait_for_controller(const commands::Settings& settings, const WaitOptions& o
                          fmt::format("StatefulSet {} is missing the label {}=true",
                                      workload.set.name,
                                      platform::kControllerLabel));
-    const bool is_seen = workload.is_status_fresh();
+    const bool is_final =
+        base::contains(std::vector{current, refused, failed, unhealthy}, workload.status.state);
+    const bool is_seen =
+        workload.is_status_fresh() && (!is_final || TRY(has_seen_sources(kubectl, workload)));
     wait.progress =
-        is_seen ? workload.status.text() : "waiting for the controller to observe the Pod template";
-    return is_seen &&
-           base::contains(std::vector{current, refused, failed, unhealthy}, workload.status.state);
+        is_seen ? workload.status.text() : "waiting for the controller to observe the change";
+    return is_seen && is_final;
   });
 
   const auto text = workload.status.text();

@@ -20,6 +20,16 @@ namespace {
 
 using enum platform::ControllerState;
 
+const findings::Kind kVariablesChanged(
+    {.id = "variables-changed",
+     .severity = findings::Severity::risk,
+     .why = "The servers get the new values only with a restart, and natsctl cannot test all of them.",
+     .explanation =
+         "A ConfigMap or Secret has changed the value of an environment variable of the servers. Such "
+         "variables usually hold passwords or encryption keys. Only the controller reports this risk, "
+         "because it remembers the values with which each server has started.\n\nIf you accept it, the "
+         "controller runs the preflight checks and restarts the servers."});
+
 // Returns a decision if an unready Pod blocks the next run. A broken Pod that the run would replace
 // does not (commands/operations/recovery_restart.h).
 std::optional<Decision> find_unready_pod(const Workload& workload) {
@@ -29,12 +39,6 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
   };
   const auto pod = std::ranges::find_if_not(workload.pods, &platform::Pod::is_serving);
   if (pod == workload.pods.end() || std::ranges::any_of(workload.pods, is_broken)) return {};
-  if (pod->exited && !pod->terminating && !workload.outdated_pods().empty())
-    return Decision{
-        refused,
-        fmt::format("Revert the change to the Pod template, because {} fails to start: {}.",
-                    pod->name,
-                    pod->message)};
   const auto cause = describe_blocked_pod(workload);
   return Decision{waiting, cause.empty() ? pod->name + " is not ready." : cause};
 }
@@ -52,22 +56,57 @@ std::string find_unknown_id(const std::vector<std::string>& entries) {
 bool needs_operator(const Workload& workload) {
   return workload.record && workload.record->playbook != playbook::kEviction &&
          workload.record->playbook != playbook::kReload &&
-         workload.status.run_revision == workload.set.revision;
+         workload.status.run_revision == workload.revision();
 }
 
 // A reload cannot take over another kind of run.
 bool needs_reload(const Workload& workload) {
   if (!workload.is_reloadable) return false;
   if (workload.record) return workload.record->playbook == playbook::kReload;
-  return workload.has_new_files || !workload.outdated_pods().empty();
+  return workload.has_pending_change();
 }
 
-// The preflight checks cannot see a changed password, and the clients have left the servers that
-// reject it. So any later change would pass, and lock them out of the remaining servers.
-bool could_spread_lockout(const Workload& workload, const Job& job) {
-  const auto& last_good = workload.status.last_good_revision;
-  return !last_good.empty() && workload.set.revision != last_good &&
-         !findings::Acceptances{job.accept}.covers(plan::kConfigChangeRisk, "authorization");
+std::vector<std::string> rejecting_pods(const Workload& workload) {
+  if (!workload.history.lockout) return {};
+  std::set<std::string> all;
+  for (const auto& [application, pods] : workload.history.lockout->applications)
+    all.insert(pods.begin(), pods.end());
+  return {all.begin(), all.end()};
+}
+
+// Holds back a change that the preflight checks of its run could wrongly pass. A revert is not held.
+std::optional<Decision> find_hold(const Workload& workload, const Job& job) {
+  const auto& history = workload.history;
+  if (!history.baseline) return std::nullopt;
+  if (const auto causes = find_lockout_causes(workload); !causes.empty()) {
+    std::vector<std::string> applications;
+    for (const auto& [application, pods] : history.lockout->applications)
+      applications.push_back(application);
+    const auto pods = rejecting_pods(workload);
+    return Decision{
+        failed,
+        fmt::format(
+            "Revert the change to {}, or give {} the new credentials. Since that change, {} "
+            "{} its connections, so no other change is applied. To continue anyway, {}.",
+            base::first_few(causes, 3),
+            base::first_few(applications, 3),
+            base::first_few(pods, 5),
+            pods.size() == 1 ? "rejects" : "reject",
+            how_to_accept({actions::kLockoutRisk}))};
+  }
+
+  const auto rotated =
+      changed_objects(history.baseline->inputs.variables, workload.inputs.variables);
+  if (rotated.empty() || workload.outdated_pods().empty() ||
+      findings::Acceptances{job.accept}.mentions(kVariablesChanged.id))
+    return std::nullopt;
+  return Decision{
+      refused,
+      fmt::format(
+          "Revert the change to {} or, to restart the servers with it, {}. It changes their "
+          "environment variables, which any Pod that restarts will get.",
+          base::first_few(rotated, 3),
+          how_to_accept({kVariablesChanged.id}))};
 }
 
 Decision decide_rollout(const Workload& workload, Job job) {
@@ -78,6 +117,9 @@ Decision decide_rollout(const Workload& workload, Job job) {
     return {
         rolling_out, "The servers will load the latest config and certificates.", std::move(job)};
   const auto outdated = workload.outdated_pods();
+  // The applications need one of these servers before the others restart.
+  job.only = rejecting_pods(workload);
+  std::erase_if(job.only, [&](const auto& pod) { return !base::contains(outdated, pod); });
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
   return {rolling_out,
           fmt::format("{} will be updated to the latest Pod template ({}).",
@@ -86,28 +128,66 @@ Decision decide_rollout(const Workload& workload, Job job) {
           std::move(job)};
 }
 
-bool must_evict_first(const Workload& workload, const EvictionRequest& eviction) {
+bool must_evict_first(const Workload& workload, const EvictionRequest& eviction, bool has_stopped) {
   if (eviction.pod.empty() || !std::ranges::all_of(workload.pods, &platform::Pod::is_serving))
     return false;
   if (eviction.is_urgent) return true;
-  // If the rollout has stopped, delay evicting an outdated Pod. It would restart with the new
-  // template, which the operator may want to revert first.
+  // If the rollout has stopped, delay evicting an outdated Pod. It would restart with the
+  // change, which the operator may want to revert first.
   const auto outdated = workload.outdated_pods();
-  if (has_rollout_stopped(workload)) return !base::contains(outdated, eviction.pod);
+  if (has_stopped) return !workload.has_new_files && !base::contains(outdated, eviction.pod);
   return outdated.empty() && (!workload.record || workload.record->playbook == playbook::kEviction);
 }
 
 // The eviction takes over the temporary node and the additional replicas of an unfinished run.
 Decision decide_eviction(const Workload& workload, const std::string& pod, Job job) {
-  const auto& record = workload.record;
   job.evicted = pod;
-  if (record) job.accept.push_back("unfinished-run:" + record->run);
-  // The takeover erases the run record, so preserve a failure in the controller status.
-  if (record && !record->failed_step.empty() && needs_operator(workload))
-    return {failed, workload.status.reason, std::move(job)};
-  if (has_rollout_stopped(workload))
-    return {workload.status.state, workload.status.reason, std::move(job)};
+  if (workload.record) job.accept.push_back("unfinished-run:" + workload.record->run);
   return {evicting, pod + " is being drained for eviction.", std::move(job)};
+}
+
+// Decides without regard to the health of the servers. `current` means that nothing is left to do.
+Decision decide_job(const Workload& workload, const EvictionRequest& eviction, Job job) {
+  const bool has_work = workload.record || workload.has_pending_change();
+  const auto hold = find_hold(workload, job);
+  auto stopped = hold;
+  if (const auto* stop = workload.stop(); stop != nullptr && !hold && has_work)
+    stopped = {stop->state, stop->reason};
+
+  Decision next{current, fmt::format("All Pods are up to date ({}).", workload.set.image)};
+  // A Pod may be unready because of a config that has since been reverted, so try the reload anyway.
+  if (auto unready = find_unready_pod(workload); unready && !needs_reload(workload))
+    next = *std::move(unready);
+  else if (must_evict_first(workload, eviction, stopped.has_value()))
+    next = decide_eviction(workload, eviction.pod, std::move(job));
+  else if (!workload.leaving.empty())
+    next = {waiting, fmt::format("Waiting for {} to leave.", base::first_few(workload.leaving, 5))};
+  else if (has_work && !hold && (!stopped || stopped->state == refused))
+    next = decide_rollout(workload, std::move(job));
+  return stopped ? Decision{stopped->state, stopped->reason, next.job} : next;
+}
+
+// A Pod that has got the new template by itself is the first evidence against it.
+std::optional<Decision> blame_template(const Workload& workload, const std::string& fault) {
+  const auto pod = std::ranges::find_if(workload.pods, [&](const platform::Pod& one) {
+    return (one.exited || is_crash_looping(one, base::wall_now())) && !one.terminating &&
+           one.revision == workload.set.revision;
+  });
+  const auto has_old_template = [&](const platform::Pod& one) {
+    return one.is_serving() && one.revision != workload.set.revision;
+  };
+  if (pod == workload.pods.end() || std::ranges::none_of(workload.pods, has_old_template))
+    return std::nullopt;
+  return Decision{
+      failed,
+      fmt::format(
+          "Revert the change to the Pod template, if it is why {} fails. {}", pod->name, fault)};
+}
+
+std::string warn_of_reloader(const Workload& workload) {
+  return workload.has_reloader()
+             ? "Disable the reloader, which applies config changes before they are checked. "
+             : "";
 }
 
 }  // namespace
@@ -124,42 +204,53 @@ std::string describe_blocked_pod(const Workload& workload) {
   return {};
 }
 
+std::string how_to_accept(const std::vector<std::string>& risks) {
+  return fmt::format("add {} to the annotation {}",
+                     findings::value_that_accepts(risks, 3),
+                     platform::kAcceptAnnotation);
+}
+
 bool has_rollout_stopped(const Workload& workload) {
-  return is_still_in_state(failed, workload) || is_still_in_state(refused, workload);
+  const auto state = workload.status.state;
+  return workload.stop() != nullptr ||
+         ((state == failed || state == refused) && workload.status.desired == workload.desired());
 }
 
-bool is_still_in_state(platform::ControllerState state, const Workload& workload) {
-  return workload.status.state == state && workload.status.desired == workload.desired();
-}
-
-Decision decide(const Workload& workload, const EvictionRequest& eviction) {
+Decision decide(const Workload& workload,
+                const EvictionRequest& eviction,
+                const std::optional<Health>& health,
+                const std::string& problem) {
   if (auto reason = workload.unmanaged_reason(); !reason.empty())
     return {waiting, std::move(reason)};
-  Job job{.accept = platform::accepted_risks(workload.set)};
-  if (const auto id = find_unknown_id(job.accept); !id.empty())
+  const auto accepted = platform::accepted_risks(workload.set);
+  if (const auto id = find_unknown_id(accepted); !id.empty())
     return {
         refused,
-        fmt::format("Unknown risk ID '{0}'. Correct it in the annotation {1} or {1}-for-VERSION.",
+        fmt::format("Correct the unknown risk ID '{0}' in the annotation {1} or {1}-for-VERSION.",
                     id,
                     platform::kAcceptAnnotation)};
 
-  Decision unchanged{workload.status.state, workload.status.reason};
-  // A Pod may be unready because of a config that has since been reverted, so try the reload anyway.
-  if (auto unready = find_unready_pod(workload); unready && !needs_reload(workload))
-    return has_rollout_stopped(workload) ? unchanged : *std::move(unready);
-  if (must_evict_first(workload, eviction))
-    return decide_eviction(workload, eviction.pod, std::move(job));
-  if (is_still_in_state(failed, workload)) return unchanged;
-  if (could_spread_lockout(workload, job))
-    return {failed,
-            fmt::format("Some servers still reject clients after an earlier config change, so no "
-                        "further change is applied. Revert to the last working config first or, to "
-                        "continue anyway, add {} to the annotation {}.",
-                        actions::kLockoutRisk,
-                        platform::kAcceptAnnotation)};
-  if (workload.record || !workload.outdated_pods().empty() || needs_reload(workload))
-    return decide_rollout(workload, std::move(job));
-  return {current, fmt::format("All Pods are up to date ({}).", workload.set.image)};
+  auto next = decide_job(workload, eviction, {.accept = accepted});
+  if (next.state == failed) return next;
+  // A job may be the cure, so a fault counts only once that has been tried.
+  if (next.job && next.state != refused && problem.empty()) return next;
+  if (next.job && next.state != refused) next = {waiting, problem, next.job};
+
+  const auto& published = workload.published;
+  if (!health) {
+    if (workload.is_status_fresh() && (published.state == unhealthy || published.state == failed ||
+                                       (published.state == current && next.state == current)))
+      return {published.state, published.reason, next.job};
+    return next.state == current ? Decision{waiting, "Checking the health of the servers."} : next;
+  }
+  if (health->state == unhealthy)
+    return blame_template(workload, health->reason)
+        .value_or(Decision{unhealthy,
+                           health->reason + (next.state == refused ? " Also: " + next.reason : ""),
+                           next.job});
+  if (next.state != current) return next;
+  return {health->state,
+          health->state == current ? warn_of_reloader(workload) + next.reason : health->reason};
 }
 
 }  // namespace controller

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/reconciler.h"
 
-#include "actions/clients/reconnects.h"
 #include "actions/common/reload_observer.h"
 #include "base/contains.h"
 #include "base/printable.h"
@@ -31,6 +30,12 @@ using State = platform::ControllerState;
 constexpr auto kFirstDelay = std::chrono::seconds(10);
 constexpr int kMaxDoublings = 5;       // about five minutes, like the kubelet's backoff
 constexpr int kMaxUrgentAttempts = 7;  // after that, even an urgent eviction backs off
+// A watch reports changes to the StatefulSets, and through their status most changes to the Pods.
+// ConfigMaps and Secrets are only read in a pass.
+constexpr auto kIdleInterval = std::chrono::seconds(30);
+constexpr auto kStandbyInterval = std::chrono::minutes(2);
+constexpr auto kActiveInterval = std::chrono::seconds(3);
+constexpr auto kMaxPendingTime = std::chrono::minutes(2);  // an autoscaler adds a node within that
 constexpr auto kNotifyTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxCauseBytes = 600;  // an Event message is limited to 1,024 bytes
 constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
@@ -41,25 +46,10 @@ void log_line(const std::string& stateful_set, const std::string& text) {
       fmt::format("{} {}: {}", base::format_time(now), stateful_set, base::printable_line(text)));
 }
 
-platform::ControllerStatus status_with(const Workload& workload, State state, std::string reason) {
-  auto status = workload.status;
-  status.state = state;
-  status.reason = std::move(reason);
-  status.desired = workload.desired();
-  return status;
-}
-
-// The official chart's sidecar, which applies every config change without waiting for the checks.
-bool has_reloader(const Workload& workload) {
-  return std::ranges::any_of(workload.pods, [](const platform::Pod& pod) {
-    return !platform::container_in(pod.object["spec"], "reloader").is_null();
-  });
-}
-
-std::string how_to_accept(const std::vector<std::string>& risks) {
-  return fmt::format("add {} to the annotation {}",
-                     findings::value_that_accepts(risks, 3),
-                     platform::kAcceptAnnotation);
+void set_state(Workload& workload, State state, std::string reason) {
+  workload.status.state = state;
+  workload.status.reason = std::move(reason);
+  workload.status.desired = workload.desired();
 }
 
 // The run record names a failed step only if the next run could not detect the problem itself.
@@ -85,12 +75,42 @@ bool is_transient(const RunOutput& output, const Workload& workload) {
          reason == superseded || reason == lease_lost || reason == internal_error;
 }
 
+std::string cause_of(const RunOutput& output) {
+  const auto text = base::shortened(output.text, kMaxCauseBytes);
+  return text.ends_with('.') || text.ends_with(']') ? text : text + ".";
+}
+
+// Returns the verdict of a run that is not simply repeated. The remedy comes first.
+History::Stop describe_stop(const RunOutput& output, const Workload& workload, bool is_reload) {
+  const auto cause = cause_of(output);
+  if (!has_refused(output, workload)) {
+    auto risks = output.risks;
+    risks.push_back("unfinished-run:" + output.run);
+    return {State::failed,
+            fmt::format("Revert the change or, to continue anyway, {}. Cause: {}",
+                        how_to_accept(risks),
+                        cause)};
+  }
+  const auto remedy = output.risks.empty() ? "Fix the problem, or revert the change"
+                                           : "Revert the change, or " + how_to_accept(output.risks);
+  // A retry would pass, because the checks compare the config with what the servers have loaded.
+  if (is_reload && workload.has_reloader() && !output.risks.empty())
+    return {State::failed,
+            fmt::format("{}. The reloader applies it anyway. Cause: {}", remedy, cause)};
+  return {
+      State::refused,
+      fmt::format("{}. Cause: {} Until then, an evicted Pod would restart with the refused change.",
+                  remedy,
+                  cause)};
+}
+
 }  // namespace
 
 base::Result<std::vector<Workload>> Reconciler::step(Role role) {
+  next_pass_ = base::current_clock().now() + kActiveInterval;  // if this one fails
   if (role == Role::standby) {
     active_.reset();
-    health_.clear();
+    tracking_.clear();
   }
   const bool has_ended = active_ && active_->child->read([&](const std::string& text) {
     log_line(active_->stateful_set, text);
@@ -100,12 +120,16 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
   auto workloads = TRY(list_workloads(kubectl_, &released));
   for (const auto& workload : workloads)
     share_evictions(workload);
-  if (role == Role::standby) return workloads;
+  if (role == Role::standby) {
+    schedule_next_pass(workloads, role);
+    return workloads;
+  }
 
   for (auto& workload : workloads) {
-    TRY(examine_files(kubectl_, workload));
+    TRY(examine_sources(kubectl_, workload));
     review_evictions(workload);
     unblock_members(workload);
+    report_pending_pods(workload);
   }
 
   if (active_) {
@@ -119,22 +143,43 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
 
   for (auto& workload : released)
     release(workload);
-  std::erase_if(health_, [&](const auto& watch) {
-    return std::ranges::none_of(workloads, [&](const Workload& one) {
-      return one.set.name == watch.first && one.is_status_fresh();
-    });
+  std::erase_if(tracking_, [&](const auto& entry) {
+    return std::ranges::none_of(workloads,
+                                [&](const Workload& one) { return one.set.name == entry.first; });
   });
   for (auto& workload : workloads) {
     if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
       reconcile(workload);
     track_members(workload);
+    publish(workload);
+    if (const auto warning = tracking_[workload.set.name].renewal.take_warning(workload);
+        !warning.empty())
+      announce(workload, "CertificateNotLoaded", warning, true);
   }
+  schedule_next_pass(workloads, role);
   return workloads;
 }
 
-bool Reconciler::is_busy() const {
-  return has_run() ||
-         std::ranges::any_of(health_, [](const auto& watch) { return watch.second.is_checking(); });
+void Reconciler::schedule_next_pass(const std::vector<Workload>& workloads, Role role) {
+  const auto now = base::current_clock().now();
+  const bool is_leader = role == Role::leader;
+  next_pass_ = is_leader ? now + kIdleInterval : now + kStandbyInterval;
+  for (const auto& workload : workloads) {
+    const auto& tracking = tracking_[workload.set.name];
+    // The StatefulSet's status does not show why a Pod is not ready, or a crash of an unready one.
+    const bool is_changing = !std::ranges::all_of(workload.pods, &platform::Pod::is_serving) ||
+                             !workload.leaving.empty() || tracking.renewal.is_in_progress();
+    if (next_eviction(workload) != nullptr || (is_leader && is_changing))
+      next_pass_ = std::min(next_pass_, now + kActiveInterval);
+    if (tracking.attempts.due > now) next_pass_ = std::min(next_pass_, tracking.attempts.due);
+  }
+}
+
+bool Reconciler::poll() {
+  bool is_due = has_run() || base::current_clock().now() >= next_pass_;
+  for (auto& [name, tracking] : tracking_)
+    is_due |= tracking.health && tracking.health->poll();
+  return is_due;
 }
 
 // Shares pending evictions between controller replicas through an annotation. A lost or overwritten
@@ -207,9 +252,30 @@ void Reconciler::unblock_members(Workload& workload) {
   }
 }
 
+void Reconciler::report_pending_pods(const Workload& workload) {
+  const auto now = base::current_clock().now();
+  for (const auto& pod : workload.pods) {
+    if (pod.running || pod.exited || pod.terminating) {
+      pending_.erase(pod.name);
+      continue;
+    }
+    auto& pending = pending_.try_emplace(pod.name, PendingPod{pod.uid, now}).first->second;
+    if (pending.uid != pod.uid) pending = {pod.uid, now};
+    if (now - pending.since < kMaxPendingTime || std::exchange(pending.is_reported, true)) continue;
+    announce(workload,
+             "PodPending",
+             fmt::format("Check the Events of Pod {}. It has not started for {}: {}",
+                         pod.name,
+                         base::format_duration(kMaxPendingTime),
+                         pod.message.empty() ? "it has not been created"
+                                             : base::shortened(pod.message, kMaxCauseBytes)),
+             true);
+  }
+}
+
 // Stores the members in the status, to detect Pod deletions even if no controller was running.
 void Reconciler::track_members(Workload& workload) {
-  auto status = workload.status;
+  auto& status = workload.status;
   const auto* output =
       active_ && active_->stateful_set == workload.set.name ? &active_->child->output() : nullptr;
   const auto prepared = std::ranges::find(workload.pods, status.prepared, &platform::Pod::uid);
@@ -234,7 +300,6 @@ void Reconciler::track_members(Workload& workload) {
                  "offline.",
              true);
   }
-  set_status(workload, status);
 }
 
 // Gives the template's revision to the Pods whose servers have reloaded its config.
@@ -254,15 +319,16 @@ void Reconciler::mark_as_reloaded(Workload& workload) {
 // Removes the status of a StatefulSet whose label was removed. Keeps a warning instead for as long as
 // nothing updates the Pods, or a run has left its changes behind.
 void Reconciler::release(Workload& workload) {
-  attempts_.erase(workload.set.name);
   if (workload.set.strategy == platform::kOnDelete || workload.record) {
     const auto reason = fmt::format(
-        "The label {} was removed. {}",
-        platform::kControllerLabel,
-        workload.record ? "A run is unfinished; complete it with `natsctl restart --outdated`."
-                        : "While the update strategy is OnDelete, Pods will not be updated.");
+        "{} The label {} was removed, so the controller no longer updates the Pods.",
+        workload.record ? "Complete the unfinished run with `natsctl restart --outdated`."
+                        : "Set the update strategy to RollingUpdate.",
+        platform::kControllerLabel);
     if (workload.status.reason != reason) announce(workload, "LabelRemoved", reason, true);
-    return set_status(workload, status_with(workload, State::waiting, reason));
+    set_state(workload, State::waiting, reason);
+    publish(workload);
+    return;
   }
 
   auto annotations = Json::object({{kEvictionsAnnotation, Json()}});
@@ -278,28 +344,27 @@ void Reconciler::release(Workload& workload) {
                    : "cannot remove the status: " + patched.error().what);
 }
 
-void Reconciler::check_health(Workload& workload, const std::string& reason_if_healthy) {
-  const auto& verdict = health_[workload.set.name].update(
-      [&] { return settings_.start_run(command_line("status", workload)); });
-  const auto state = workload.status.state;
-  if (verdict) {
-    auto reason = verdict->state == State::current ? reason_if_healthy : verdict->reason;
-    if (has_reloader(workload))
-      reason += " Disable the reloader, which applies config changes before they are checked.";
-    set_status(workload, status_with(workload, verdict->state, reason));
-  } else if (!workload.is_status_fresh() ||
-             (state != State::current && state != State::unhealthy)) {
-    set_status(workload,
-               status_with(workload, State::waiting, "Checking the health of the servers."));
+std::optional<Health> Reconciler::check_health(const Workload& workload) {
+  auto& watch = tracking_[workload.set.name].health;
+  if (!workload.unmanaged_reason().empty()) {
+    watch.reset();
+    return std::nullopt;
   }
+  if (!watch)
+    watch.emplace([this, arguments = command_line("status", workload)] {
+      return settings_.start_run(arguments);
+    });
+  return watch->update(workload);
 }
 
-// A newer template supersedes a run, and newer files supersede a reload. So does another eviction, if
-// the run's own eviction is complete, or is still pending and less urgent.
+// A newer template or changed inputs supersede a rollout, and any newer files a reload. Another
+// eviction supersedes an eviction run, if the run's own eviction is complete, or is still pending and less urgent.
 bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto& uid = active_->evicted_uid;
-  if (workload.set.revision != active_->revision) return true;
-  if (uid.empty()) return active_->job.is_reload && workload.files != active_->files;
+  if (workload.set.revision != active_->template_revision) return true;
+  if (uid.empty())
+    return workload.revision() != active_->revision ||
+           (active_->job.is_reload && workload.files != active_->files);
   const auto* next = next_eviction(workload);
   const bool stays = std::ranges::any_of(
       workload.pods, [&](const auto& pod) { return pod.uid == uid && !pod.terminating; });
@@ -308,54 +373,69 @@ bool Reconciler::is_obsolete(const Workload& workload) const {
 }
 
 void Reconciler::reconcile(Workload& workload) {
-  const auto now = base::current_clock().now();
+  auto& tracking = tracking_[workload.set.name];
+  auto& attempts = tracking.attempts;
+  const auto health = check_health(workload);
+  track_applications(workload, health ? health->logins : LoginsByPod());
+  if (!workload.stop() || (!workload.record && !workload.has_pending_change()))
+    workload.history.stop.reset();
+
   const auto* evicted = next_eviction(workload);
   const auto eviction = evicted ? evictions_.pending(evicted->uid, base::wall_now()) : std::nullopt;
   const bool is_urgent = eviction && base::wall_now() - eviction->first >= evictions_.limit() / 2;
-  auto [state, reason, job] = decide(workload, {eviction ? evicted->name : "", is_urgent});
-  if (state != State::current) health_.erase(workload.set.name);
-  if (!job) {
-    attempts_[workload.set.name] = {};
-    return state == State::current ? check_health(workload, reason)
-                                   : set_status(workload, status_with(workload, state, reason));
-  }
+  const EvictionRequest request{eviction ? evicted->name : "", is_urgent};
 
-  auto input = workload.desired() + " " + job->evicted;
+  const auto job = decide(workload, request, health).job;
+  auto input = job ? workload.desired() + " " + job->evicted : "";
   for (const auto& pod : workload.pods)
     input += " " + pod.uid + (pod.ready ? "" : " unready");
-  auto& attempts = attempts_[workload.set.name];
-  // Delay the cleanup after an eviction: a new leader may have missed the drain's next request,
-  // which would reuse the setup.
-  const bool ends_drain =
-      job->evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
-  if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
+  if (attempts.input != input) {
+    // Delay the cleanup after an eviction: a new leader may have missed the drain's next request,
+    // which would reuse the setup.
+    const bool ends_drain = job && job->evicted.empty() && workload.record &&
+                            workload.record->playbook == playbook::kEviction;
+    attempts = {
+        input, 0, base::current_clock().now() + (ends_drain ? kFirstDelay : base::nanoseconds())};
+  }
+
+  const auto decision = decide(workload, request, health, attempts.problem);
+  set_state(workload, decision.state, decision.reason);
+  if (job && active_ && !has_rollout_stopped(workload))
+    set_state(workload,
+              State::waiting,
+              "StatefulSet " + active_->stateful_set + " is being processed first.");
+  // Only a check shows whether the last change has locked out an application.
+  if (decision.job && !active_ && (health || !decision.job->evicted.empty()))
+    start_when_due(workload, *decision.job, is_urgent);
+
+  const bool is_next =
+      (job && attempts.count == 0) || (active_ && active_->stateful_set == workload.set.name);
+  if (!is_next && workload.unmanaged_reason().empty()) tracking.renewal.renew(kubectl_, workload);
+}
+
+void Reconciler::start_when_due(Workload& workload, Job job, bool is_urgent) {
+  auto& tracking = tracking_[workload.set.name];
+  const auto& attempts = tracking.attempts;
   // The eviction will happen anyway, so draining despite the risks is better than not draining.
-  const bool takes_risks = is_urgent && !job->evicted.empty() && !attempts.risks.empty();
-
-  if (state == State::failed) set_status(workload, status_with(workload, state, reason));
-  if (attempts.count == 0 && !has_rollout_stopped(workload))
-    set_status(
-        workload,
-        active_ ? status_with(workload,
-                              State::waiting,
-                              "StatefulSet " + active_->stateful_set + " is being processed first.")
-                : status_with(workload, state, reason));
-
-  if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxUrgentAttempts)))
+  const bool takes_risks = is_urgent && !job.evicted.empty() && !attempts.risks.empty();
+  if (base::current_clock().now() < attempts.due &&
+      !(takes_risks && attempts.count < kMaxUrgentAttempts))
     return;
+  if (!publish(workload)) return;  // the run reads the outdated containers there
   if (takes_risks) {
-    job->accept.insert(job->accept.end(), attempts.risks.begin(), attempts.risks.end());
+    job.accept.insert(job.accept.end(), attempts.risks.begin(), attempts.risks.end());
     announce(workload,
              "RisksTaken",
              fmt::format("Draining {} for eviction despite these risks: {}.",
-                         job->evicted,
+                         job.evicted,
                          findings::value_that_accepts(attempts.risks, 3)),
              true);
   }
 
-  if (job->is_reload && attempts.needs_restart) job->accept.push_back(actions::kRestartRequired.id);
+  if (job.is_reload && attempts.needs_restart) job.accept.push_back(actions::kRestartRequired.id);
+  tracking.health.reset();
   if (const auto started =
-          start(workload, *job, !evicted || job->evicted.empty() ? "" : evicted->uid);
+          start(workload, job, job.evicted.empty() ? "" : next_eviction(workload)->uid);
       !started)
     log_line(workload.set.name, started.error().what);
 }
@@ -383,11 +463,13 @@ base::Result<void> Reconciler::start(const Workload& workload,
     arguments.insert(arguments.end(), {"--by-eviction", "--only", job.evicted});
   else if (!job.is_reload)
     arguments.emplace_back("--outdated");
+  if (!job.only.empty()) arguments.insert(arguments.end(), {"--only", base::join(job.only, ",")});
   if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
 
   log_line(name, "natsctl " + base::join(arguments, " "));
   auto child = TRY(settings_.start_run(std::move(arguments)));
   active_ = Active{name,
+                   workload.revision(),
                    workload.set.revision,
                    workload.desired(),
                    workload.files,
@@ -404,7 +486,7 @@ void Reconciler::follow(Workload& workload) {
   const bool is_eviction = !active_->job.evicted.empty();
   if (is_eviction && has_rollout_stopped(workload)) return;
 
-  auto status = workload.status;
+  auto& status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   const bool is_updating =
       base::contains(workload.outdated_pods(), output.member) ||
@@ -421,6 +503,7 @@ void Reconciler::follow(Workload& workload) {
                                       output.member,
                                       workload.set.image);
     status.desired = active_->desired;
+    workload.history.stop.reset();
   } else if (output.awaits_next_eviction) {
     status.reason = active_->job.evicted +
                     " has rejoined. Waiting briefly for the next eviction before cleaning up.";
@@ -433,93 +516,71 @@ void Reconciler::follow(Workload& workload) {
                          : output.is_ready_for_eviction ? " is safe to evict."
                                                         : " is being drained for eviction.");
   }
-  set_status(workload, status);
 }
 
+// Records the result. The state is then decided anew.
 void Reconciler::finish(Workload& workload) {
   const auto& output = active_->child->output();
-  auto& attempts = attempts_[workload.set.name];
+  const auto& job = active_->job;
+  auto& attempts = tracking_[workload.set.name].attempts;
   attempts.due =
       base::current_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
   attempts.risks.insert(attempts.risks.end(), output.risks.begin(), output.risks.end());
-  const bool is_repeated = attempts.count++ > 0 || is_still_in_state(State::refused, workload);
+  const bool is_repeated = attempts.count++ > 0 || workload.stop() != nullptr;
+  attempts.problem.clear();
+  if (job.evicted.empty()) workload.history.stop.reset();
 
-  auto status = workload.status;
+  auto& status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
   if (output.reason == run::Reason::no_progress) status.run_revision.clear();
   if (output.reason == run::Reason::succeeded) {
-    if (active_->job.evicted.empty()) status.last_good_revision.clear();
-    if (active_->job.is_reload) {
-      status.loaded_files = active_->files;
-      mark_as_reloaded(workload);
-    }
-    return set_status(workload, status);
+    if (!job.is_reload) return;
+    status.loaded_files = active_->files;
+    return mark_as_reloaded(workload);
   }
-  if (active_->job.is_reload && base::contains(output.risks, actions::kRestartRequired.id) &&
+  if (job.is_reload && base::contains(output.risks, actions::kRestartRequired.id) &&
       !std::exchange(attempts.needs_restart, true)) {
     attempts.count = 0;
     attempts.due = {};
     return;
   }
 
-  status.desired = active_->desired;
-  status.state = State::waiting;
-  status.reason = base::shortened(output.text, kMaxCauseBytes);
-  if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
-
   const bool is_refusal = has_refused(output, workload);
   // A reload is also attempted while a Pod is starting, which says nothing about the config.
   const bool is_retried = is_transient(output, workload) ||
-                          (is_refusal && active_->job.is_reload &&
+                          (is_refusal && job.is_reload &&
                            !std::ranges::all_of(workload.pods, &platform::Pod::is_serving));
-  if (!active_->job.evicted.empty()) {
-    if (!is_refusal && !is_retried) announce(workload, "EvictionFailed", status.reason, true);
-    if (has_rollout_stopped(workload)) return;
-  } else if (is_retried) {
-    status.reason += " The controller will retry.";
-  } else if (is_refusal && active_->job.is_reload && has_reloader(workload) &&
-             !output.risks.empty()) {
-    // A retry would pass, because the checks compare the config with what the servers have loaded.
-    status.state = State::failed;
-    status.reason += " The reloader applies this change anyway. Revert it, or " +
-                     how_to_accept(output.risks) + ".";
-  } else if (!is_refusal) {
-    status.state = State::failed;
-    if (active_->job.is_reload && base::contains(output.risks, actions::kLockoutRisk)) {
-      if (status.last_good_revision.empty())
-        status.last_good_revision = workload.pods.front().revision;
-      status.reason += " " + output.member + " and the servers reloaded before it reject clients.";
-    }
-    auto risks = output.risks;
-    risks.push_back("unfinished-run:" + output.run);
-    status.reason += " Revert the change or, to continue anyway, " + how_to_accept(risks) + ".";
-  } else if (is_repeated) {  // the first refusal may be due to a Pod that just started
-    status.state = State::refused;
-    status.reason += output.risks.empty()
-                         ? " Fix the problem, or revert the change."
-                         : " Fix the problem, or " + how_to_accept(output.risks) + ".";
-    status.reason +=
-        " Until then, an evicted Pod would restart with the refused change, and renewed "
-        "certificates are not loaded.";
-  }
-  set_status(workload, status);
+  attempts.problem = cause_of(output) + " The controller will retry.";
+  if (!job.evicted.empty() && !is_refusal && !is_retried)
+    announce(workload, "EvictionFailed", cause_of(output), true);
+  if (!job.evicted.empty() || is_retried) return;
+
+  auto stop = describe_stop(output, workload, job.is_reload);
+  stop.desired = active_->desired;
+  // The first refusal may be due to a Pod that has just started.
+  if (stop.state == State::failed || is_repeated) workload.history.stop = std::move(stop);
 }
 
 // If the patch fails, the next pass reads the previous status and decides again.
-void Reconciler::set_status(Workload& workload, platform::ControllerStatus status) {
+bool Reconciler::publish(Workload& workload) {
+  auto& status = workload.status;
   if (workload.set.is_observed && status.desired == workload.desired())
     status.generation = workload.set.object["metadata"]["generation"].integer();
-  const auto before = std::exchange(workload.status, status);
-  if (before == status) return;
+  status.history = workload.history.text();
+  if (status == workload.published) return true;
   const auto annotations = Json::object({{"annotations", platform::to_annotations(status)}});
   const auto patched =
       kubectl_.patch("statefulset", workload.set.name, Json::object({{"metadata", annotations}}));
-  if (!patched)
-    return log_line(workload.set.name, "cannot write the status: " + patched.error().what);
+  if (!patched) {
+    ++write_errors_;
+    log_line(workload.set.name, "cannot write the status: " + patched.error().what);
+    return false;
+  }
 
+  const auto before = std::exchange(workload.published, status);
   if (status.state != State::waiting &&
-      (status.state != before.state || status.desired != before.desired)) {
+      (status.state != before.state || (status.desired != before.desired && status.state != State::rolling_out))) {
     announce(workload,
              name_of(status.state),
              status.reason,
@@ -528,6 +589,7 @@ void Reconciler::set_status(Workload& workload, platform::ControllerStatus statu
   } else if (status.text() != before.text()) {
     log_line(workload.set.name, status.text());
   }
+  return true;
 }
 
 void Reconciler::announce(const Workload& workload,

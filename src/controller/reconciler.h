@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "controller/certificate_renewal.h"
 #include "controller/child_run.h"
 #include "controller/decision.h"
 #include "controller/evictions.h"
@@ -38,8 +39,12 @@ class Reconciler {
 
   bool has_run() const { return active_.has_value(); }
 
-  // Returns whether a child process is running, whose output the next step() should read soon.
-  bool is_busy() const;
+  // Advances the health checks, without calling the API server. Returns whether step() is due even if
+  // no StatefulSet has changed. Call this about twice a second.
+  bool poll();
+
+  // Returns how often a status could not be published.
+  int write_errors() const { return write_errors_; }
 
   // Returns, per StatefulSet, how many Pods were evicted or deleted without being drained while
   // this replica was the leader.
@@ -48,7 +53,8 @@ class Reconciler {
  private:
   struct Active {
     std::string stateful_set;
-    std::string revision;
+    std::string revision;  // see Workload::revision()
+    std::string template_revision;
     std::string desired;  // see Workload::desired()
     std::string files;
     Job job;
@@ -64,25 +70,42 @@ class Reconciler {
     base::Time due = {};
     std::vector<std::string> risks = {};  // risks that blocked earlier attempts
     bool needs_restart = false;           // a server could not apply the change by a reload
+    std::string problem = {};             // why the last attempt is repeated
+  };
+
+  // What the leader keeps in memory about a StatefulSet.
+  struct Tracking {
+    Attempts attempts;
+    std::optional<HealthWatch> health;  // only while it has no run
+    CertificateRenewal renewal;
+  };
+
+  struct PendingPod {
+    std::string uid;
+    base::Time since;
+    bool is_reported = false;
   };
 
   void share_evictions(const Workload& workload);
   void review_evictions(const Workload& workload);
   const platform::Pod* next_eviction(const Workload& workload) const;
   void unblock_members(Workload& workload);
+  void report_pending_pods(const Workload& workload);
   void track_members(Workload& workload);
   void mark_as_reloaded(Workload& workload);
   void release(Workload& workload);
-  void check_health(Workload& workload, const std::string& reason_if_healthy);
+  std::optional<Health> check_health(const Workload& workload);
   std::vector<std::string> command_line(const std::string& command, const Workload& workload) const;
   void reconcile(Workload& workload);
+  void start_when_due(Workload& workload, Job job, bool is_urgent);
+  void schedule_next_pass(const std::vector<Workload>& workloads, Role role);
   base::Result<void> start(const Workload& workload,
                            const Job& job,
                            const std::string& evicted_uid);
   bool is_obsolete(const Workload& workload) const;
   void follow(Workload& workload);
   void finish(Workload& workload);
-  void set_status(Workload& workload, platform::ControllerStatus status);
+  bool publish(Workload& workload);
   void announce(const Workload& workload,
                 const std::string& event,
                 const std::string& text,
@@ -92,11 +115,13 @@ class Reconciler {
   Evictions& evictions_;
   const Settings settings_;
   std::optional<Active> active_;
-  std::map<std::string, Attempts> attempts_;   // by StatefulSet name
-  std::map<std::string, HealthWatch> health_;  // by StatefulSet name, only while it is idle
+  std::map<std::string, Tracking> tracking_;                     // by StatefulSet name
+  std::map<std::string, PendingPod> pending_;                    // by Pod
   std::map<std::string, platform::BlockedMemberWatch> blocked_;  // by Pod
   std::map<std::string, int> unprepared_;
   std::map<std::string, base::WallTime> timed_out_;  // by Pod: start of the last reported eviction
+  base::Time next_pass_ = {};
+  int write_errors_ = 0;
 };
 
 }  // namespace controller

@@ -20,7 +20,7 @@ void read_findings(RunOutput& output, const base::Json& list) {
     if (finding.severity == findings::Severity::note || json["accepted"].boolean()) continue;
     (finding.severity == findings::Severity::error ? errors : risks)
         .push_back(findings::to_line(finding));
-    if (finding.severity == findings::Severity::risk) output.risks.push_back(finding.id);
+    if (finding.severity == findings::Severity::risk) output.risks.push_back(findings::entry_for(finding));
   }
   if (!errors.empty()) output.risks.clear();
   if (!errors.empty() || !risks.empty())
@@ -54,10 +54,14 @@ std::string RunOutput::add(const std::string& line) {
         return known.node == one["name"].text() && known.health == health &&
                known.is_about_server();
       };
-      if (health && std::ranges::none_of(servers, is_same))
-        servers.push_back({one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
+      if (!health || std::ranges::any_of(servers, is_same)) continue;
+      servers.push_back({one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
+      if (const auto* arguments = one.find("arguments"))
+        servers.back().command = {.arguments = arguments->texts()};
     }
   }
+  for (const auto& [server, one] : (*json)["logins"].fields())
+    logins[server] = cluster::Logins::from_json(one);
 
   const auto event = run::event_from_json(*json);
   if (!event) return {};

@@ -2,8 +2,10 @@
 #pragma once
 
 #include "cluster/diagnosis.h"
+#include "cluster/logins.h"
 #include "run/exit_code.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,7 +23,9 @@ struct RunOutput {
   std::string text =
       "natsctl exited without reporting a result; see the controller log for the cause.";
   std::vector<std::string> risks = {};  // risks that must be accepted for the run to continue
-  std::vector<cluster::Diagnosis> servers = {};  // the result of `natsctl status`
+  // The result of `natsctl status`.
+  std::vector<cluster::Diagnosis> servers = {};
+  std::map<std::string, cluster::Logins> logins = {};  // by server
 
   // Parses the next output line. Returns the text to log, which may be empty.
   std::string add(const std::string& line);

@@ -283,7 +283,11 @@ class Discovery {
     const auto& model = result_.plan.nodes[model_];
     if (!model.route) return;
     if (platform::traits_of(model.executor).has_ephemeral_address) {
-      plan::place_temp_node(result_.plan);
+      // `status` has no use for a temporary Pod that does not run, and could not reach it.
+      const auto is_temporary = [](const nats::RoutePeer& peer) { return is_temp_node(peer); };
+      if (options_.needs_processes || !platform::uses_pod_template(model) ||
+          !unmonitored_nodes_.empty() || std::ranges::any_of(missing_, is_temporary))
+        plan::place_temp_node(result_.plan);
       return;
     }
 

@@ -34,6 +34,10 @@ bool has_rejected_name() {
          error.find(":IP address mismatch:") != std::string::npos;
 }
 
+bool is_login_rejected(const Error& error) {
+  return error.what.find("(Authentication Violation)") != std::string::npos;
+}
+
 Error connect_error(int status, const plan::Auth& auth, const std::string& servers) {
   const auto error = [&](ErrorCode code, const std::string& what) {
     return Error(code, servers + ": " + what);

@@ -13,6 +13,9 @@ namespace net {
 // rejected the credentials.
 base::Error connect_error(int status, const plan::Auth& auth, const std::string& servers);
 
+// Returns whether a server has rejected the credentials, given an error of connect_error().
+bool is_login_rejected(const base::Error& error);
+
 // Returns whether the last libnats error on this thread was caused by the server's certificate.
 bool has_rejected_certificate();
 bool has_rejected_name();  // the certificate was rejected for a host name mismatch

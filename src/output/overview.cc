@@ -108,7 +108,7 @@ std::string describe_drains(const playbook::Forecast& forecast) {
     return drain.second == playbook::DrainMethod::rate;
   });
   return is_adaptive ? "moved at a rate that the other servers can authenticate"
-                     : "moved at a steady rate by lame duck mode";
+                     : "moved at a steady rate in lame duck mode";
 }
 
 std::string path_text(const std::string& from, const RunDetails& details) {

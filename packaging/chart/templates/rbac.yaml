@@ -5,7 +5,7 @@ kind: Role
 {{ include "natsctl.metadata" . }}
 rules:
 # The controller writes only annotations: its state, the lease and the run record.
-- { apiGroups: [apps], resources: [statefulsets], verbs: [get, list] }
+- { apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch] }
 - { apiGroups: [apps], resources: [statefulsets], verbs: [patch]{{ with .Values.statefulSets }}, resourceNames: {{ toJson . }}{{ end }} }
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [get] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }

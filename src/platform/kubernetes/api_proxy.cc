@@ -101,6 +101,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
 // request. kubectl keeps its own connection to the API server open. Without kubectl, GET requests
 // reuse a connection, because the TLS handshake costs more than the request.
 Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
+  if (auto* hosts = base::Injected<Hosts>::get()) return hosts->kubernetes_request(request);
   const auto where = TRY(location());
   request.path.insert(0, where.prefix);
 
@@ -130,7 +131,6 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
 }
 
 Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {
-  if (auto* hosts = base::Injected<Hosts>::get()) return hosts->kubernetes_request(request);
   const auto path = request.path.substr(0, request.path.find('?'));
   auto response = TRY(send(request));
   const std::lock_guard guard(mutex_);

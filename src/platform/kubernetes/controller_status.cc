@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/controller_status.h"
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "plan/image_reference.h"
 
@@ -14,11 +15,18 @@ constexpr const char* kStateAnnotation = "natsctl/state";
 constexpr const char* kReasonAnnotation = "natsctl/reason";
 constexpr const char* kDesiredAnnotation = "natsctl/observed";
 constexpr const char* kRunRevisionAnnotation = "natsctl/last-run-revision";
-constexpr const char* kLastGoodAnnotation = "natsctl/last-good-revision";
+constexpr const char* kOutdatedAnnotation = "natsctl/outdated-containers";
+constexpr const char* kHistoryAnnotation = "natsctl/history";
 constexpr const char* kPreparedAnnotation = "natsctl/safe-to-evict";
 constexpr const char* kMembersAnnotation = "natsctl/members";
 constexpr const char* kLoadedFilesAnnotation = "natsctl/loaded-files";
 constexpr const char* kGenerationAnnotation = "natsctl/observed-generation";
+
+std::vector<std::string> outdated_containers(const StatefulSet& set) {
+  auto ids = base::split(set.object["metadata"]["annotations"][kOutdatedAnnotation].text(), ',');
+  std::erase(ids, "");
+  return ids;
+}
 
 }  // namespace
 
@@ -72,7 +80,8 @@ ControllerStatus read_controller_status(const StatefulSet& set) {
           .members = members,
           .loaded_files = annotations[kLoadedFilesAnnotation].text(),
           .generation = generation ? *generation : 0,
-          .last_good_revision = annotations[kLastGoodAnnotation].text()};
+          .outdated_containers = outdated_containers(set),
+          .history = annotations[kHistoryAnnotation].text()};
 }
 
 base::Json to_annotations(const ControllerStatus& status) {
@@ -81,12 +90,17 @@ base::Json to_annotations(const ControllerStatus& status) {
        {kReasonAnnotation, status.reason},
        {kDesiredAnnotation, status.desired},
        {kRunRevisionAnnotation, status.run_revision},
-       {kLastGoodAnnotation, status.last_good_revision},
+       {kOutdatedAnnotation, base::join(status.outdated_containers, ",")},
+       {kHistoryAnnotation, status.history},
        {kPreparedAnnotation, status.prepared},
        {kLoadedFilesAnnotation, status.loaded_files},
        {kGenerationAnnotation, std::to_string(status.generation)},
        {kMembersAnnotation,
         base::Json(base::Json::Object(status.members.begin(), status.members.end())).dump()}});
+}
+
+bool is_outdated(const StatefulSet& set, const Pod& pod) {
+  return pod.revision != set.revision || base::contains(outdated_containers(set), pod.container_id);
 }
 
 }  // namespace platform

@@ -35,19 +35,20 @@ inline constexpr auto kControllerStates = std::to_array<std::string_view>(
 
 std::string name_of(ControllerState state);
 
-// The controller's only persistent state, stored in StatefulSet annotations.
+// What the controller publishes in StatefulSet annotations, and what it needs after a restart.
 struct ControllerStatus {
   ControllerState state = ControllerState::waiting;
-  std::string reason = {};        // explanation of `state`, in full sentences
-  std::string desired = {};       // template, risks and files of `state`; empty if never reconciled
-  std::string run_revision = {};  // template revision of the last run, unless it was only slow
+  std::string reason = {};   // full sentences; begins with the remedy, if there is one
+  std::string desired = {};  // template, risks and sources of `state`; empty if never reconciled
+  std::string run_revision = {};  // template and inputs of the last run, unless it was only slow
   std::string prepared = {};      // the UID of the Pod that is safe to evict
   std::map<std::string, std::string> members =
       {};                         // serving Pods that have not been drained: UID -> name
   std::string loaded_files = {};  // version of the mounted files at the last successful reload
   std::int64_t generation = 0;    // the StatefulSet's generation that `state` refers to
-  // Set while a reloaded config may be locking out clients: the template revision before that reload.
-  std::string last_good_revision = {};
+  // The IDs of the containers whose variables have since changed in a ConfigMap or Secret.
+  std::vector<std::string> outdated_containers = {};
+  std::string history = {};  // controller::History, as JSON
 
   std::string text() const;  // the state followed by the reason: "Refused. ..."
 
@@ -56,5 +57,9 @@ struct ControllerStatus {
 
 ControllerStatus read_controller_status(const StatefulSet& set);
 base::Json to_annotations(const ControllerStatus& status);
+
+// Returns whether the Pod must be replaced to get the current template, or the current values of its
+// variables. The latter is only known if the controller manages the StatefulSet.
+bool is_outdated(const StatefulSet& set, const Pod& pod);
 
 }  // namespace platform

@@ -189,7 +189,35 @@ Result<Json> Kubectl::list(const std::string& kind, const std::string& selector)
     item.set("kind", kind);  // list items have no kind, but remove() needs it
     items.push(std::move(item));
   }
+  const std::lock_guard lock(mutex_);
+  list_versions_[kind] = all["metadata"]["resourceVersion"].text();
   return items;
+}
+
+std::string Kubectl::list_version(const std::string& kind) {
+  const std::lock_guard lock(mutex_);
+  return list_versions_[kind];
+}
+
+// The first event is all that the caller needs, so it cancels the request.
+Result<void> Kubectl::wait_for_change(const std::string& kind,
+                                      const std::string& selector,
+                                      const std::string& version,
+                                      std::chrono::seconds timeout) {
+  const auto path = TRY(path_of(kind));
+  std::stop_source changed;
+  const std::stop_callback on_cancel(base::wait_context().stop, [&] { changed.request_stop(); });
+  const base::WaitScope scope({.stop = changed.get_token()});
+  const auto response = TRY(proxy_->request(
+      {.path = fmt::format("{}?watch=true&labelSelector={}&resourceVersion={}&timeoutSeconds={}",
+                           path,
+                           base::url_encode(selector),
+                           version,
+                           timeout.count()),
+       .timeout = timeout + kApiResponseTimeout,
+       .on_progress = [&](std::size_t, std::size_t) { changed.request_stop(); }}));
+  if (is_success(response) || response.failure == net::HttpResponse::Failure::canceled) return {};
+  return api_error(response);
 }
 
 Result<Json> Kubectl::create(const Json& object) {

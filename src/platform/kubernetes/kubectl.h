@@ -9,6 +9,7 @@
 #include "plan/plan.h"
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -69,6 +70,14 @@ class Kubectl {
   // Returns the objects of the given kind that match a label selector, such as
   // "app=nats,tier=core".
   base::Result<base::Json> list(const std::string& kind, const std::string& selector = {});
+  // Blocks until an object of that kind that matches the selector changes after `version`, or until
+  // the timeout. `version` is a resource version that list_version() has returned. Not retried.
+  base::Result<void> wait_for_change(const std::string& kind,
+                                     const std::string& selector,
+                                     const std::string& version,
+                                     std::chrono::seconds timeout);
+  // Returns the resource version of the last list() of that kind.
+  std::string list_version(const std::string& kind);
   base::Result<base::Json> create(const base::Json& object);
   // Returns a new object as Kubernetes would admit it, using a server-side dry run.
   base::Result<base::Json> try_create(const base::Json& object);
@@ -137,8 +146,9 @@ class Kubectl {
   std::vector<std::string> base_command_;
   std::string scope_;
   std::shared_ptr<ApiProxy> proxy_;
-  std::mutex mutex_;                        // protects allowed_requests_
+  std::mutex mutex_;                        // protects the members below
   std::set<std::string> allowed_requests_;  // method and path of previously allowed requests
+  std::map<std::string, std::string> list_versions_;  // by kind
 };
 
 // Converts an unsuccessful response from `kubectl proxy` to an Error.

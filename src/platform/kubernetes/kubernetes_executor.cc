@@ -138,7 +138,7 @@ Result<Facts> KubernetesExecutor::facts() {
   if (found)
     facts.persistent_directories = persistent_directories(*found, node_.executor.container);
   if (found) facts.machine = found->node_name;
-  facts.is_outdated = found && found->revision != stateful_set.revision;
+  facts.is_outdated = found && is_outdated(stateful_set, *found);
   facts.is_ready = found && found->ready;
 
   if (!found || !found->running) return facts;
@@ -453,6 +453,10 @@ Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
         stateful_set,
         {"ReplacingPod", fmt::format("Replacing Pod {} using image {}", pod_, stateful_set.image)});
   }
+  // Best effort. If the template's owner has changed the image, nothing has activated its release.
+  static_cast<void>(client_.write_record([&](PodRecord& record) {
+    if (auto next = active_release(stateful_set, record); !next.empty()) record.active = next;
+  }));
   return {};
 }
 
@@ -775,16 +779,12 @@ Result<bool> KubernetesExecutor::sync_files(const std::vector<std::string>& file
     if (is_unchanged_since_creation(kubectl_, mounted->source, pod)) continue;
     command.push_back(file);
     expected += mounted->text;
-    has_sub_path |= find_mount(container, file)->find("subPath") != nullptr;
+    has_sub_path |=
+        find_mount(container, plan::fs::path(file).lexically_normal())->find("subPath") != nullptr;
   }
   if (expected.empty()) return true;
 
-  // Best effort: a changed annotation makes the kubelet update the files immediately.
-  const auto annotations =
-      Json::object({{"natsctl/files-synced", base::format_time(base::wall_now())}});
-  static_cast<void>(kubectl_.patch(
-      "pod", pod_, Json::object({{"metadata", Json::object({{"annotations", annotations}})}})));
-
+  request_file_sync(kubectl_, pod_);
   bool is_synced = false;
   const auto is_decided = [&]() -> Result<bool> {
     const auto actual = kubectl_.exec(pod_, container_, command);

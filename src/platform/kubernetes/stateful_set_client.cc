@@ -256,7 +256,7 @@ Result<void> StatefulSetClient::end_run() {
       rollout.former_image = rollout.image = "";
     if (rollout == before) return Change();
     return Change{.annotations = annotations_with(rollout),
-                  .reason = before.is_finished ? "RunFinished" : "RunStopped",
+                  .reason = "RunEnded",
                   .message = fmt::format("The run ended with image {} and update strategy {}",
                                          stateful_set.image,
                                          stateful_set.strategy)};

@@ -2,6 +2,7 @@
 #include "platform/kubernetes/template_sources.h"
 
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/units.h"
 
 #include <algorithm>
@@ -77,7 +78,8 @@ struct FileKey {
 // Returns where a file of the server's container may be stored.
 std::vector<FileKey> keys_of_file(const StatefulSet& set,
                                   const plan::ExecutorSpec& spec,
-                                  const plan::fs::path& file) {
+                                  const plan::fs::path& path) {
+  const auto file = path.lexically_normal();  // an include is relative to the config
   const auto& pods = set.object["spec"]["template"]["spec"];
   const auto* mount_point = find_mount(container_in(pods, spec.container), file);
   if (mount_point == nullptr) return {};
@@ -94,6 +96,47 @@ std::vector<FileKey> keys_of_file(const StatefulSet& set,
     }
   }
   return keys;
+}
+
+struct SourceUse {
+  Source source;
+  Json mount = {};  // null if the source supplies variables
+};
+
+std::vector<SourceUse> uses_of_sources(const Json& spec) {
+  const auto& container = container_in(spec, server_container(spec));
+  std::vector<SourceUse> uses;
+  for (const auto& volume : spec["volumes"].items()) {
+    for (const auto& mount : container["volumeMounts"].items()) {
+      if (mount["name"] != volume["name"]) continue;
+      for (const auto& source : sources_of(volume))
+        uses.push_back({source, mount});
+    }
+  }
+  const auto add = [&](const char* kind, const Json& reference) {
+    if (!reference.is_null()) uses.push_back({{kind, reference}});
+  };
+  for (const auto& variable : container["env"].items()) {
+    add("secret", variable["valueFrom"]["secretKeyRef"]);
+    add("configmap", variable["valueFrom"]["configMapKeyRef"]);
+  }
+  for (const auto& from : container["envFrom"].items()) {
+    add("secret", from["secretRef"]);
+    add("configmap", from["configMapRef"]);
+  }
+  return uses;
+}
+
+// Returns where the key is mounted, or an empty string if it is not.
+std::string path_of(const SourceUse& use, const std::string& key) {
+  const auto& items = use.source.spec["items"].items();
+  const auto item =
+      std::ranges::find(items, key, [](const Json& one) { return one["key"].text(); });
+  if (!items.empty() && item == items.end()) return {};
+  const auto inside = items.empty() ? key : (*item)["path"].text();
+  const plan::fs::path at = use.mount["mountPath"].text();
+  if (const auto* sub_path = use.mount.find("subPath")) return sub_path->text() == inside ? at : "";
+  return at / inside;
 }
 
 }  // namespace
@@ -136,23 +179,29 @@ Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
   return objects;
 }
 
-Result<std::vector<Json>> read_mounted_sources(Kubectl& kubectl, const StatefulSet& set) {
-  const auto& pods = set.object["spec"]["template"]["spec"];
-  const auto& mounts = container_in(pods, server_container(pods))["volumeMounts"].items();
-  std::vector<Json> objects;
-  for (const auto& volume : pods["volumes"].items()) {
-    const auto is_its_mount = [&](const Json& mount) { return mount["name"] == volume["name"]; };
-    if (std::ranges::none_of(mounts, is_its_mount)) continue;
-    for (const auto& source : sources_of(volume)) {
-      auto object = kubectl.get(source.kind, source.name(), Age::recent);
-      if (object)
-        objects.push_back(*std::move(object));
-      else if (object.error().code != base::ErrorCode::not_found &&
-               object.error().code != base::ErrorCode::refused)
-        return object.error();
+Result<std::vector<ServerSource>> read_server_sources(Kubectl& kubectl, const Json& spec) {
+  std::vector<ServerSource> sources;
+  for (const auto& use : uses_of_sources(spec)) {
+    const auto name = (use.source.kind == "secret" ? "Secret " : "ConfigMap ") + use.source.name();
+    auto source = std::ranges::find(sources, name, &ServerSource::name);
+    if (source == sources.end()) {
+      auto object = kubectl.get(use.source.kind, use.source.name(), Age::recent);
+      if (!object && (object.error().code == base::ErrorCode::not_found ||
+                      object.error().code == base::ErrorCode::refused))
+        continue;
+      source = sources.insert(source, {name, TRY(std::move(object))});
+    }
+    for (const auto& [key, value] : source->object["data"].fields()) {
+      const auto text =
+          use.source.kind == "secret" ? TRY(base::from_base64(value.text())) : value.text();
+      if (!use.mount.is_null()) {
+        if (const auto path = path_of(use, key); !path.empty()) source->files[path] = text;
+      } else if (use.source.spec["key"].text(key) == key) {
+        source->variables[key] = text;
+      }
     }
   }
-  return objects;
+  return sources;
 }
 
 bool is_unchanged_since_creation(Kubectl& kubectl, const Json& source, const Pod& pod) {
@@ -170,6 +219,14 @@ bool has_current_sources(Kubectl& kubectl,
   return sources && std::ranges::all_of(*sources, [&](const Json& source) {
            return is_unchanged_since_creation(kubectl, source, pod);
          });
+}
+
+// Any change to the Pod has that effect.
+void request_file_sync(Kubectl& kubectl, const std::string& pod) {
+  const auto annotations =
+      Json::object({{"natsctl/files-synced", base::format_time(base::wall_now())}});
+  static_cast<void>(kubectl.patch(
+      "pod", pod, Json::object({{"metadata", Json::object({{"annotations", annotations}})}})));
 }
 
 bool differs_only_in_config(Kubectl& kubectl, const StatefulSet& set, const Pod& pod) {

@@ -35,10 +35,18 @@ base::Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
                                                    const StatefulSet& set,
                                                    const std::string& container);
 
-// Returns the ConfigMaps and Secrets that the server's container mounts as files. Omits those that
-// are missing or forbidden.
-base::Result<std::vector<base::Json>> read_mounted_sources(Kubectl& kubectl,
-                                                           const StatefulSet& set);
+// A ConfigMap or Secret that the server's container uses.
+struct ServerSource {
+  std::string name;  // "Secret tls"
+  base::Json object;
+  std::map<std::string, std::string> files = {};      // contents, by path in the container
+  std::map<std::string, std::string> variables = {};  // values, by key
+};
+
+// Returns the sources of the server's container in this Pod spec. Omits those that are missing or
+// forbidden.
+base::Result<std::vector<ServerSource>> read_server_sources(Kubectl& kubectl,
+                                                            const base::Json& spec);
 
 // Returns true if the data of a ConfigMap or Secret is known not to have changed since the Pod was
 // created. A container that restarts later may still see the old files, so its start does not count.
@@ -50,6 +58,9 @@ bool has_current_sources(Kubectl& kubectl,
                          const StatefulSet& set,
                          const Pod& pod,
                          const std::string& container);
+
+// Makes the kubelet update the Pod's mounted files now, instead of within two minutes. Best effort.
+void request_file_sync(Kubectl& kubectl, const std::string& pod);
 
 // Returns whether the Pod differs from the template only in the checksum/config annotation, which
 // the official Helm chart derives from the config.

@@ -233,6 +233,8 @@ TEST_CASE("a client lockout is reported in advance, or stops the run after the f
   CHECK(named.has("till"));
   servers.edit("", "first-word", "second-word");
   const auto times = servers.load_times();
+  check_refused(servers.reload(), "disruptive-config-change");
+  servers.edit("", "second-word", "'$2a$11$" + std::string(53, 'a') + "'");  // cannot be tried
   const auto stopped = servers.reload();
   CHECK_MESSAGE(support::ended_with(stopped, run::Reason::step_failed), stopped.text);
   CHECK(stopped.has("till"));

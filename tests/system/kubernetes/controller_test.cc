@@ -598,10 +598,15 @@ TEST_SUITE("kubernetes: controller") {
       CHECK(served.varz(pod).find(": 77777") != std::string::npos);
     CHECK(served.uids() == before);
     CHECK_FALSE(served.has_event("Failed"));
+
+    served.change(with_tag("2.15.1-typo"), run::kRefused);
+    const auto fourth = issue_certificate(served.lab, authority, "fourth");
+    Served::until("the certificate is loaded despite the image", [&] { return all_serve(fourth); });
+    served.change(with_tag(support::Release::real("newest").version));
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a changed password stops the reload, and a later change does not spread the lockout") {
+  TEST_CASE("a changed password is refused, and a changed hash stops all changes until it is reverted") {
     const support::Authority authority;
     Served served({.authority = &authority});
     const auto with_users = [](const std::string& users) {
@@ -613,18 +618,22 @@ TEST_SUITE("kubernetes: controller") {
         times.push_back((*base::Json::parse(served.varz(pod)))["config_load_time"].text());
       return times;
     };
+    const std::string hashed = "{ user: shop, password: $2a$11$" + std::string(53, 'a') + " }";
+    const std::string carol = ", { user: carol, password: pw }";
 
-    const auto failed = served.change(with_users("{ user: shop, password: other }"), run::kFailed);
-    CHECK_MESSAGE(failed.has("reloaded before it"), failed.text);
+    const auto at_start = load_times();
+    const auto refused = served.change(with_users("{ user: shop, password: other }"), run::kRefused);
+    CHECK_MESSAGE(refused.has("disruptive-config-change:authorization"), refused.text);
+    CHECK(load_times() == at_start);
+
+    served.change(with_users(hashed), run::kFailed);
     const auto loaded = load_times();
-    const auto held = served.change(
-        with_users("{ user: shop, password: other }, { user: carol, password: pw }"), run::kFailed);
-    CHECK_MESSAGE(held.has("last working config"), held.text);
+    const auto held = served.change(with_users(hashed + carol), run::kFailed);
+    CHECK_MESSAGE(held.has("Revert the change to ConfigMap nats-config"), held.text);
     CHECK(load_times() == loaded);
 
     served.change(with_users("{ user: shop, password: pw }"));
     CHECK_FALSE(e2e::JetStreamClient(served.urls_of("shop")).leader("ORDERS").empty());
-    CHECK(served.annotation("last-good-revision").empty());
   }
 
   TEST_CASE("servers that a bypassed check has damaged are Unhealthy until they are restarted") {

@@ -280,7 +280,7 @@ spec:
     CHECK(std::stoi(grace.front()) > 120);  // the default of lame_duck_duration
     CHECK(client->flush(std::chrono::seconds(10)));
     const auto events = shop.lab.kubectl({"describe", "statefulset", "nats"});
-    for (const auto* reason : {"RunStarted", "ImageChanged", "ReplacingPod", "RunFinished"})
+    for (const auto* reason : {"RunStarted", "ImageChanged", "ReplacingPod", "RunEnded"})
       CHECK_MESSAGE(events.find(reason) != std::string::npos, events);
     CHECK_FALSE(done.has("--reuse-values"));
     const auto value = Installation::first_match(done.text, "Set\\s+(\\S+=\\S+)");

@@ -53,11 +53,12 @@ struct Namespace {
   }
 
   void set_state(State state) {
-    workload().status = {state, "Why.", platform::desired_state_of(workload().set), "new"};
+    workload().status = {state, "Why.", workload().desired(), workload().revision()};
+    if (state == State::failed) workload().history.stop = {state, "Why.", workload().desired()};
   }
 
   controller::Decision decide(const std::string& evicted = {}) {
-    return controller::decide(workload(), {evicted});
+    return controller::decide(workload(), {evicted}, health);
   }
 
   Json review(const std::string& fields) {
@@ -92,6 +93,7 @@ struct Namespace {
   }
 
   std::vector<controller::Workload> workloads{1};
+  controller::Health health{State::current};
   controller::Evictions evictions{10min};
   base::WallTime now = base::wall_now();
   bool is_cordoned = false;
@@ -115,19 +117,14 @@ TEST_SUITE("controller: decisions") {
     CHECK(decide("nats-0").job->evicted.empty());
   }
 
-  TEST_CASE_FIXTURE(
-      Namespace,
-      "after a reload has locked out clients, only a revert or an acceptance is applied") {
-    const auto is_applied = [&](const std::string& annotations, const std::string& last_good) {
-      set_annotations(annotations);
-      workload().pods[1].revision = "old";
-      workload().status.last_good_revision = last_good;
-      return decide().job.has_value();
-    };
-    CHECK_FALSE(is_applied("{}", "old"));
-    CHECK(decide().state == State::failed);
-    CHECK(is_applied("{}", "new"));
-    CHECK(is_applied(R"({"natsctl/accept":"disruptive-config-change:authorization"})", "old"));
+  TEST_CASE_FIXTURE(Namespace, "a fault of the servers does not keep a change from being tried") {
+    health = {State::unhealthy, "Check its log."};
+    CHECK(decide().state == State::unhealthy);
+    workload().pods[1].revision = "old";
+    CHECK(decide().state == State::rolling_out);
+    const auto retry = controller::decide(workload(), {}, health, "It timed out.");
+    CHECK(retry.state == State::unhealthy);
+    CHECK(retry.job);
   }
 
   TEST_CASE_FIXTURE(Namespace,
@@ -140,8 +137,10 @@ TEST_SUITE("controller: decisions") {
                           .reason = "ErrImagePull"};
     CHECK(decide().state == State::waiting);
     workload().pods[1].exited = true;
-    CHECK(decide().state == State::refused);
+    health = {State::unhealthy};
+    CHECK(decide().state == State::failed);
     CHECK_FALSE(decide().job);
+    health = {State::current};
     workload().pods[1].exited = false;
     workload().pods[1].reason = "Unschedulable";
     CHECK(decide().state == State::waiting);
@@ -173,7 +172,7 @@ TEST_SUITE("controller: decisions") {
     set_state(State::failed);
     CHECK(decide().state == State::failed);
     CHECK_FALSE(decide().job);
-    workload().status.desired += ",revoked";
+    workload().history.stop->desired += ",revoked";
     REQUIRE(decide().job);
     CHECK(decide().job->accept.empty());
     workload().set.revision = "newer";

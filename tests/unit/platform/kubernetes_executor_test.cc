@@ -543,12 +543,9 @@ TEST_SUITE("platform: kubernetes executor") {
     REQUIRE(host.executor->finish_change());
     host.executor->end_change();
     host.executor->end_change();
-    CHECK(host.events() == std::vector<std::string>{"RunStarted",
-                                                    "ImageChanged",
-                                                    "RunStopped",
-                                                    "RunStarted",
-                                                    "ReplacingPod",
-                                                    "RunFinished"});
+    CHECK(host.events() ==
+          std::vector<std::string>{
+              "RunStarted", "ImageChanged", "RunEnded", "RunStarted", "ReplacingPod", "RunEnded"});
   }
 
   TEST_CASE("an image that replaces a pinned one is pinned, with the same digest for all Pods") {

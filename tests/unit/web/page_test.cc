@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/environment.h"
 #include "base/process.h"
-#include "tests/skip.h"
+#include "tests/support/promtool.h"
 #include "tests/unit/run/runner_fixture.h"
 #include "tests/unit/web/long_run.h"
 #include "web/document.h"
@@ -229,14 +228,11 @@ TEST_CASE("the metrics have the state, the progress and the version of each node
 }
 
 TEST_CASE("the metrics pass promtool") {
-  auto cache = base::environment_variable("XDG_CACHE_HOME");
-  if (cache.empty()) cache = base::environment_variable("HOME") + "/.cache";
-  const auto promtool = cache + "/natsctl/promtool";
-  if (!std::filesystem::exists(promtool))
-    return support::skip("promtool is missing; run tests/support/get-promtool");
+  const auto promtool = support::find_promtool();
+  if (!promtool) return;
   const auto metrics = web::metrics_text(page_of(web_test::long_run(3)));
   const auto checked =
-      base::run_command({.argv = {promtool, "check", "metrics"}, .timeout = 90s, .input = metrics});
+      base::run_command({.argv = {*promtool, "check", "metrics"}, .timeout = 90s, .input = metrics});
   REQUIRE(checked);
   CHECK_MESSAGE(checked->ok(), checked->output);
 }

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/logins.h"
+
+#include "cluster/client_library.h"
+
+namespace cluster {
+
+namespace {
+
+// A server lists a connection before it has authenticated it. Source: nats-server server/const.go,
+// AUTH_TIMEOUT.
+constexpr auto kAuthTimeout = std::chrono::seconds(2);
+// A reload closes the connections that it rejects before it updates config_load_time.
+constexpr auto kReloadTime = std::chrono::seconds(5);
+
+}  // namespace
+
+Logins summarize_logins(const nats::Varz& varz, const std::vector<nats::ConnInfo>& connections) {
+  Logins logins{.config_loaded = varz.config_load_time};
+  const auto loaded = varz.config_load_time;
+  for (const auto& client : connections) {
+    if (is_natsctl_client(client) || !has_attempted_auth(client)) continue;
+    const auto end = client.stop.value_or(varz.now);
+    const bool was_established =
+        end - client.start > kAuthTimeout || client.subscriptions > 0 || client.in_msgs > 0;
+    if (is_rejected(client)) {
+      if (client.start >= loaded || (was_established && end + kReloadTime >= loaded))
+        logins.rejected[instance_name(client)] = application_name(client);
+    } else if (was_established && end >= loaded && !client.reason.starts_with("Authentication")) {
+      logins.accepted.insert(application_name(client));
+    }
+  }
+  return logins;
+}
+
+base::Json Logins::to_json() const {
+  return base::Json::object(
+      {{"config_loaded", base::format_time(config_loaded)},
+       {"accepted", std::vector(accepted.begin(), accepted.end())},
+       {"rejected", base::Json(base::Json::Object(rejected.begin(), rejected.end()))}});
+}
+
+Logins Logins::from_json(const base::Json& json) {
+  Logins logins;
+  if (const auto time = base::parse_time(json["config_loaded"].text()))
+    logins.config_loaded = *time;
+  for (const auto& application : json["accepted"].texts())
+    logins.accepted.insert(application);
+  for (const auto& [instance, application] : json["rejected"].fields())
+    logins.rejected[instance] = application.text();
+  return logins;
+}
+
+}  // namespace cluster
