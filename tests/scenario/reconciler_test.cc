@@ -5,7 +5,7 @@
 #include "base/user_name.h"
 #include "controller/leader_election.h"
 #include "platform/kubernetes/kubernetes_executor.h"
-#include "tests/scenario/simulation/simulation.h"
+#include "tests/scenario/simulation/controller.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -82,7 +82,7 @@ struct ManagedSet {
 
   Json secret() const {
     return *Json::parse(fmt::format(
-        R"({{"metadata":{{"resourceVersion":"{0}",
+        R"({{"data":{{"file":"AAA{0}"}},"metadata":{{"resourceVersion":"{0}",
                          "managedFields":[{{"time":"2026-01-0{0}T00:00:00Z","fieldsV1":{{"f:data":{{}}}}}}]}}}})",
         secret_version));
   }
@@ -93,13 +93,13 @@ struct ManagedSet {
     auto object = *Json::parse(fmt::format(
         R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
                          "creationTimestamp":"2026-01-01T12:00:00Z",
-                         "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
+                         "ownerReferences":{4}}},
              "status":{{"conditions":[{{"type":"Ready","status":"{3}"}}],
-                        "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
+                        "containerStatuses":[{{"name":"nats","containerID":"{2}","state":{{"running":{{}}}}}}]}}}})",
         ordinal,
         is_slow || is_pending ? revision : revision_of_pods,
         uids.at(ordinal),
-        is_slow ? "False" : "True"));
+        is_slow ? "False" : "True", owners));
     object.set("spec", pod_template(revision_of_pods)["spec"]);
     if (is_pending) object.set("status", *Json::parse(pending_status));
     return object;
@@ -214,6 +214,7 @@ struct ManagedSet {
   std::string revision = "2.14.4";
   std::string revision_of_pods = revision;
   bool has_label = true;
+  std::string owners = R"([{"kind":"StatefulSet","name":"nats"}])";  // of the Pods
   int generation = 1;
   std::string strategy = "OnDelete";
   std::string sidecar = "metrics";
@@ -234,7 +235,7 @@ struct ManagedSet {
   std::deque<ScriptedRun> runs;
   support::TempDir state_dir;
   simulation::Simulation simulation;
-  platform::Kubectl kubectl{plan::ExecutorSpec()};
+  platform::Kubectl kubectl{simulation::new_kubectl_context()};
   controller::Evictions evictions{10min};
   controller::Reconciler reconciler{
       kubectl,
@@ -522,7 +523,7 @@ TEST_SUITE("reconciler") {
 
   TEST_CASE_FIXTURE(
       ManagedSet,
-      "reconciler: an eviction is prepared after a failed rollout, which stays failed") {
+      "reconciler: an eviction is prepared after a failed rollout, which is not continued") {
     change_template();
     leave_record("nats-2/wait");
     end_run(run::Reason::step_failed);
@@ -545,7 +546,7 @@ TEST_SUITE("reconciler") {
     annotations.set("natsctl/run", Json());
     end_run(run::Reason::succeeded);
     step(1h);
-    CHECK(state() == "Failed");
+    CHECK(state() == (revision_of_pods == revision ? "Current" : "Failed"));
     CHECK(runs.size() == 2);
   }
 
@@ -663,6 +664,15 @@ TEST_SUITE("reconciler") {
     REQUIRE((next.step() && next.step()));
     CHECK(events.back() == "UnpreparedDisruption");
     CHECK(next.unprepared().at("nats") == 1);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: an orphaned Pod is not a disruption") {
+    owners = "[]";
+    step();
+    CHECK(reconciler.unprepared().empty());
+    owners = R"([{"kind":"ReplicaSet","name":"nats"}])";
+    step();
+    CHECK(reconciler.unprepared().at("nats") == 3);
   }
 
   TEST_CASE_FIXTURE(ManagedSet,

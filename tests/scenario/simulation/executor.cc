@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/wait.h"
+#include "platform/platform_table.h"
 #include "tests/scenario/simulation/simulation.h"
 
 namespace simulation {
@@ -233,6 +234,8 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
 }  // namespace
 
 std::unique_ptr<platform::Executor> Simulation::make_executor(const plan::Node& node) {
+  if (node.executor.type == "kubernetes")
+    return platform::platform_of(node.executor).make_executor(node);
   auto& host =
       world.hosts
           .try_emplace(node.name,

@@ -18,9 +18,7 @@ bool is_cut_off(const World& world, const Host& host) {
 std::vector<const Server*> peers_of(const World& world, const Host& host) {
   std::vector<const Server*> peers;
   for (const auto& [name, other] : world.hosts) {
-    if (name != host.name && host.is_in_cluster() && other.is_in_cluster() &&
-        host.cut_off_from != name && other.cut_off_from != host.name)
-      peers.push_back(&*other.server);
+    if (world.has_route(host, other)) peers.push_back(&*other.server);
   }
   return peers;
 }

@@ -19,11 +19,13 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// All servers share one address.
-Result<Host*> listener_of(World& world, int port) {
+// All servers share one address, except those in Pods.
+Result<Host*> listener_of(World& world, const plan::Address& address) {
   if (!world.reaches(nullptr)) return Error(ErrorCode::timeout, "killed");
   for (auto& [name, host] : world.hosts) {
-    if (!host.server || !base::contains(host.server->process.listens, port)) continue;
+    if (!host.server || !base::contains(host.server->process.listens, address.port)) continue;
+    if (!host.ip.empty() && address.host != host.ip && !address.host.starts_with(name + "."))
+      continue;
     if (host.is_unreachable) return Error(ErrorCode::timeout, "no route to host");
     return &host;
   }
@@ -165,7 +167,7 @@ class Connection final : public net::NatsConnection {
 }  // namespace
 
 Result<base::Descriptor> Simulation::dial(const plan::Address& address, base::nanoseconds timeout) {
-  const auto* host = TRY(listener_of(world, address.port));
+  const auto* host = TRY(listener_of(world, address));
   std::array<int, 2> ends{};
   ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data());
   base::Descriptor near(ends[0]);
@@ -196,7 +198,7 @@ net::HttpResponse Simulation::request(const plan::Address& server,
                                       const net::HttpRequest& request) {
   using Failure = net::HttpResponse::Failure;
   if (server.host == "mirror.example") return serve_file("mirror" + request.path);
-  const auto host = listener_of(world, server.port);
+  const auto host = listener_of(world, server);
   if (!host)
     return {host.error().code == ErrorCode::refused ? Failure::refused : Failure::unreachable,
             0,
@@ -215,12 +217,14 @@ net::HttpResponse Simulation::request(const plan::Address& server,
 Result<std::unique_ptr<net::NatsConnection>> Simulation::connect(
     const net::ConnectSettings& settings) {
   for (const auto& url : settings.servers) {
-    const auto host = listener_of(world, std::stoi(url.substr(url.rfind(':') + 1)));
+    const auto parsed = *nats::Url::parse(url);
+    const auto host = listener_of(world, {parsed.host, parsed.port});
     if (!host || is_stalled(world, **host)) continue;
     const auto password = settings.generated.password +
                           std::string(base::trim(base::read_or_empty(settings.auth.password.file)));
-    if (!accepts_login(*(*host)->server, settings.auth.user, password))
-      return Error(ErrorCode::refused, url + ": Authorization Violation");
+    if (!accepts_login((*host)->server->config, settings.auth.user, password))
+      return Error(ErrorCode::refused,
+                   url + ": credentials were rejected (Authentication Violation)");
     return std::unique_ptr<net::NatsConnection>(
         std::make_unique<Connection>(world, **host, settings.events));
   }

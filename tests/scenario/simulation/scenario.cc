@@ -20,13 +20,6 @@ namespace {
 const fs::path kState = "state";  // has a state directory for each operator
 const fs::path kStateAtKill = "state-at-kill";
 
-// A journal waits for the disk after each event.
-std::list<support::ScopedVariable> prefer_memory() {
-  std::list<support::ScopedVariable> variables;
-  if (::access("/dev/shm", W_OK) == 0) variables.emplace_back("TMPDIR", "/dev/shm");
-  return variables;
-}
-
 int run_natsctl(std::vector<std::string> words, const base::Interrupt& interrupt) {
   std::vector<char*> argv;
   for (auto& word : words)

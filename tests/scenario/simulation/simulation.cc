@@ -5,6 +5,8 @@
 #include "base/files.h"
 #include "base/text.h"
 
+#include <unistd.h>
+
 namespace simulation {
 
 Simulation::Simulation()
@@ -32,7 +34,14 @@ std::optional<std::string> Simulation::read_reply() {
 base::Result<base::CommandResult> Simulation::run(const base::Command& command) {
   if (!world.reaches(nullptr)) return base::Error(base::ErrorCode::canceled, "killed");
   if (command.argv.front() == "/bin/sh") return base::CommandResult{shell(command.argv.back()), {}};
+  if (command.argv.front() == "kubectl" && kubectl) return kubectl(command.argv);
   return run_program(command);
+}
+
+std::list<support::ScopedVariable> prefer_memory() {
+  std::list<support::ScopedVariable> variables;
+  if (::access("/dev/shm", W_OK) == 0) variables.emplace_back("TMPDIR", "/dev/shm");
+  return variables;
 }
 
 base::CommandResult run_program(const base::Command& command, const platform::Files& overlay) {

@@ -3,6 +3,9 @@
 
 #include "cli/environment.h"
 #include "tests/scenario/simulation/world.h"
+#include "tests/support/environment.h"
+
+#include <list>
 
 namespace simulation {
 
@@ -12,6 +15,7 @@ class Simulation final : base::Commands, net::Network, platform::Hosts, output::
   World world;
   std::deque<std::string> replies;  // of the operator; none: there is no terminal
   std::function<net::HttpResponse(const net::HttpRequest&)> kubernetes;
+  std::function<base::CommandResult(const std::vector<std::string>& argv)> kubectl;
   std::function<int(const std::string& script)> shell = [](const std::string&) {
     return 127;
   };  // runs hooks
@@ -54,6 +58,9 @@ class Simulation final : base::Commands, net::Network, platform::Hosts, output::
   std::FILE* const stream_;
   const cli::EnvironmentScope scope_;
 };
+
+// Puts temporary directories in memory, because a journal waits for the disk after each event.
+std::list<support::ScopedVariable> prefer_memory();
 
 // Runs `nats-server -v` or `-t`, or one of the few other programs that natsctl uses on a host.
 base::CommandResult run_program(const base::Command& command, const platform::Files& overlay = {});

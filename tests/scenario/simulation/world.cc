@@ -42,12 +42,17 @@ void Binary::write(const fs::path& file) const {
 
 Result<config::ServerConfig> load_config(const Binary& binary,
                                          const fs::path& file,
-                                         const platform::Files& overlay) {
+                                         const platform::Files& overlay,
+                                         const std::map<std::string, std::string>& environment) {
+  const auto variable = [&](const std::string& name) {
+    return environment.contains(name) ? std::optional(environment.at(name))
+                                      : nats::process_environment()(name);
+  };
   const auto read = [&](const fs::path& path) {
     return overlay.contains(path) ? Result<std::string>(overlay.at(path)) : base::read_file(path);
   };
   const auto text = TRY(read(file));
-  auto tree = TRY(nats::parse_config(text, file, nats::process_environment(), read));
+  auto tree = TRY(nats::parse_config(text, file, variable, read));
   if (tree.find("no_such_key") != nullptr || binary.defect == "rejects-config")
     return Error(ErrorCode::invalid, file.string() + ":1:1: unknown field \"no_such_key\"");
   return config::ServerConfig(std::move(tree));
@@ -58,9 +63,15 @@ std::optional<std::string> digest_of(const Binary& binary, const config::ServerC
   return "sha256:" + base::sha256(config.text());
 }
 
-bool accepts_login(const Server& server, const std::string& user, const std::string& password) {
-  const auto logins = server.config.client_auth();
+bool accepts_login(const config::ServerConfig& config,
+                   const std::string& user,
+                   const std::string& password) {
+  const auto logins = config.client_auth();
   if (!logins || !logins->needed || (user.empty() && logins->anonymous)) return true;
+  if (const auto text =
+          logins->has_bcrypt_hash && !logins->passwords.contains(user) ? config.text() : "";
+      text.find("$2a$00$") != std::string::npos)
+    return text.find("$2a$00$" + password) != std::string::npos;
   const auto expected = logins->passwords.find(user);
   return logins->accounts.contains(user) &&
          (expected == logins->passwords.end() || expected->second == password);
@@ -110,7 +121,7 @@ void World::while_running(Host& host, base::nanoseconds delay, std::function<voi
 Result<void> World::start(Host& host) {
   const auto binary = Binary::read(host.next_binary);
   host.starts.push_back(binary.version);
-  auto config = load_config(binary, host.config);
+  auto config = load_config(binary, host.config, {}, host.environment);
   if (binary.defect == "exits" || binary.version == host.unstartable_version)
     config = Error(ErrorCode::io, "cannot open the sky");
   if (!config) {
@@ -118,6 +129,9 @@ Result<void> World::start(Host& host) {
     return Error(ErrorCode::io, "the server exited: " + config.error().what);
   }
   host.has_crashed = false;
+  std::erase_if(closed_routes, [&](const auto& route) {
+    return route.first == host.name || route.second == host.name;
+  });
   host.updated_at.reset();
   auto& server = host.server.emplace();
   server.process = {{++last_pid_, 1},
@@ -167,7 +181,7 @@ void World::reload(Host& host) {
     host.log += "panic: runtime error: invalid memory address\n";
     return crash(host);
   }
-  auto next = load_config(host.server->binary, host.config);
+  auto next = load_config(host.server->binary, host.config, {}, host.environment);
   auto before = config::settings_in(host.server->config);
   for (const std::string key : {"server_name", "listen", "max_subscriptions", "max_pending"}) {
     if (next && config::settings_in(*next)[key] != before[key])
@@ -181,10 +195,31 @@ void World::reload(Host& host) {
   ++host.reloads;
   if (config::settings_in(*next)["cluster.routes"] != before["cluster.routes"])
     host.cut_off_from.clear();
+  update_routes(host, *next);
   load(*host.server, *std::move(next));
   for (auto& client : clients) {
     if (client.host == host.name) authorize(client);
   }
+}
+
+void World::update_routes(const Host& host, const config::ServerConfig& next) {
+  const auto lists = [](const config::ServerConfig& config, const std::string& pod) {
+    return std::ranges::any_of(
+        config.routes(), [&](const nats::Url& url) { return url.host.starts_with(pod + "."); });
+  };
+  for (const auto& [name, other] : hosts) {
+    if (name == host.name || !other.server) continue;
+    if (lists(next, name))
+      closed_routes.erase(std::minmax(name, host.name));
+    else if (lists(host.server->config, name) && !lists(other.server->config, host.name))
+      closed_routes.insert(std::minmax(name, host.name));
+  }
+}
+
+bool World::has_route(const Host& one, const Host& other) const {
+  return one.name != other.name && one.is_in_cluster() && other.is_in_cluster() &&
+         one.cut_off_from != other.name && other.cut_off_from != one.name &&
+         !closed_routes.contains(std::minmax(one.name, other.name));
 }
 
 void World::enter_lame_duck_mode(Host& host) {
@@ -259,7 +294,7 @@ void World::authorize(Client& client) {
   const auto& server = *hosts.at(client.host).server;
   auto& connection = client.connection;
   connection.subscriptions_list = client.subjects;
-  if (!accepts_login(server, connection.authorized_user, client.password) ||
+  if (!accepts_login(server.config, connection.authorized_user, client.password) ||
       server.binary.defect == "rejects-" + connection.name)
     return disconnect(client, "Authentication Failure");
   const auto permission =

@@ -68,6 +68,9 @@ struct Exit {
 struct Host {
   std::string name;
   fs::path config;
+  // Only for a Pod, which has its own ports and variables. It is also reached as NAME.DOMAIN.
+  std::string ip = {};
+  std::map<std::string, std::string> environment = {};
   std::optional<Server> server = {};
   std::vector<std::string> starts = {};  // versions, since the scenario began
   int reloads = 0;
@@ -150,6 +153,11 @@ class World {
 
   std::vector<Outage> outages;
 
+  // Pods whose route a reload has closed, until one of them restarts or lists the other again.
+  std::set<std::pair<std::string, std::string>> closed_routes;
+
+  bool has_route(const Host& one, const Host& other) const;
+
   // What natsctl costs.
   mutable std::int64_t listed_connections = 0;  // in all /connz responses
   std::map<std::int64_t, int> kicks;            // by second
@@ -209,6 +217,7 @@ class World {
  private:
   void load(Server& server, config::ServerConfig config) const;
   void reload(Host& host);
+  void update_routes(const Host& host, const config::ServerConfig& next);
   void enter_lame_duck_mode(Host& host);
   void reconnect(Client& client, const std::string& previous);
   void queue_authentication(Client& client, Host& host);
@@ -227,10 +236,15 @@ class World {
 };
 
 // Reads a config as `nats-server -t` does. `overlay` has files that are not on disk.
-base::Result<config::ServerConfig> load_config(const Binary& binary,
-                                               const fs::path& file,
-                                               const platform::Files& overlay = {});
-bool accepts_login(const Server& server, const std::string& user, const std::string& password);
+base::Result<config::ServerConfig> load_config(
+    const Binary& binary,
+    const fs::path& file,
+    const platform::Files& overlay = {},
+    const std::map<std::string, std::string>& environment = {});
+// "$2a$00$" followed by a password stands for its hash.
+bool accepts_login(const config::ServerConfig& config,
+                   const std::string& user,
+                   const std::string& password);
 
 // Returns "sha256:…", or nothing before 2.11.
 std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config);
