@@ -48,6 +48,14 @@ bool pulls_after_reconnect(const nats::ConnInfo& client) {
   return client.lang == "go" || client.lang.starts_with("nats.");  // the transports of nats.js
 }
 
+bool sleeps_if_consumer_is_offline(const nats::ConnInfo& client) {
+  const auto is_pull_inbox = [](const std::string& subject) {  // "_INBOX.NUID.1"
+    return subject.starts_with("_INBOX") && !subject.ends_with('*');
+  };
+  return client.lang.starts_with("nats.") &&
+         std::ranges::any_of(client.subscriptions_list, is_pull_inbox);
+}
+
 bool shuffles_servers(const nats::ConnInfo& client) {
   return client.lang == "python3";
 }
@@ -99,7 +107,8 @@ std::string application_name(const nats::ConnInfo& client) {
 }
 
 std::string instance_name(const nats::ConnInfo& client) {
-  return fmt::format("{} ({})", client.name.empty() ? "unnamed" : client.name, client.ip);
+  const auto name = client.name.empty() ? "unnamed" : client.name;
+  return client.ip.empty() ? name : fmt::format("{} ({})", name, client.ip);
 }
 
 }  // namespace cluster

@@ -30,6 +30,11 @@ bool follows_gossip(const nats::ConnInfo& client);
 // nats.go 1.54 and nats.js 3.4 do; nats-py 2.15 and nats.java 2.26 do not.
 bool pulls_after_reconnect(const nats::ConnInfo& client);
 
+// Returns whether the client may be pulling with a library that requests the consumer's info after a
+// reconnect, and sleeps for 15 to 45 s if that fails. Needs ConnInfo::subscriptions_list.
+// Source: nats.js 3.4, jetstream/src/consumer.ts, resetPendingWithInfo.
+bool sleeps_if_consumer_is_offline(const nats::ConnInfo& client);
+
 // Returns whether the client library shuffles its server list before each reconnect, in which case
 // it may reconnect to the same server.
 bool shuffles_servers(const nats::ConnInfo& client);

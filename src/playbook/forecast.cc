@@ -142,7 +142,8 @@ std::string describe_replication(const plan::Replication& replication) {
 }
 
 Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::ClusterView& view) {
-  Forecast result{.has_many_clients = has_many_clients(view.total_clients())};
+  Forecast result;
+  result.has_many_clients = has_many_clients(view.total_clients());
   if (has_effect(steps, Effect::adds_replicas)) result.replication = view.replication;
   std::string version;  // of the servers with JetStream, at the current step
   for (const auto& [name, node] : view.nodes) {

@@ -44,7 +44,7 @@ ListingCost upgrade_devices(int count) {
   devices.play(fmt::format(R"(
 $ natsctl upgrade plan.yaml --yes
 expect exit 0
-expect output 'moved at a steady rate by lame duck mode'
+expect output 'moved at a steady rate in lame duck mode'
 expect not output 'drained in'
 expect A,B,C serves {} to {}
 )",

@@ -38,6 +38,9 @@
 // appears to know other servers, a drain before a restart stops with `needs_closed_port` and
 // resumes in lame duck mode, skipping phases 2 and 3. Otherwise, the client is left connected:
 // disconnecting it after the port closes would keep it offline until the server has restarted.
+//
+// Lame duck mode also shuts down JetStream. Clients that must find their consumer when they
+// reconnect are therefore retried while the port is open, if a consumer depends on this server.
 namespace actions {
 
 namespace {
@@ -145,6 +148,16 @@ Result<void> wait_for_pause(const Context& context,
     return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
   }
   return {};
+}
+
+// Returns whether a pull consumer will be offline while the node is in lame duck mode.
+bool has_consumer_without_quorum(const Context& context, const std::string& node) {
+  return std::ranges::any_of(
+      *cluster::shared_raft_groups(context.poller.cached()), [&](const auto& entry) {
+        const auto& group = entry.second;
+        return !group.consumer.empty() && group.replica_on(node) && group.replicas.size() < 3 &&
+               group.replicas.front().consumer->config.deliver_subject.empty();
+      });
 }
 
 // Runs the batches of one drain.
@@ -285,6 +298,8 @@ class ClientDrain {
     for (int stalled = 0; context_.clock.now() < mover_.deadline();) {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       auto clients = busiest_first(all);
+      if (result_.needs_closed_port)
+        std::erase_if(clients, std::not_fn(cluster::sleeps_if_consumer_is_offline));
       if (clients.empty()) return {};
       if (are_few_newcomers(clients, newest_notified)) {
         result_.newcomers = static_cast<int>(clients.size());
@@ -317,16 +332,17 @@ class ClientDrain {
       base::report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
 
-      if (if_not_moved_ == IfNotMoved::stop) {
+      if (if_not_moved_ == IfNotMoved::stop && !result_.needs_closed_port) {
         result_.needs_closed_port = can_close_port_ && arrivals.returned > 0 &&
                                     arrivals.missing.empty() &&
                                     has_returned_by_chance(batch, all, returned > 0);
-        if (result_.needs_closed_port) return {};
-        TRY(check_all_moved(arrivals, returned > 0));
-        result_.needs_closed_port =
-            can_close_port_ && returned > 0 && std::ssize(clients) > arrivals.moved;
-        if (result_.needs_closed_port) return {};
-        returned = arrivals.returned;
+        if (!result_.needs_closed_port) {
+          TRY(check_all_moved(arrivals, returned > 0));
+          result_.needs_closed_port =
+              can_close_port_ && returned > 0 && std::ssize(clients) > arrivals.moved;
+        }
+        if (result_.needs_closed_port && !has_consumer_without_quorum(context_, node_)) return {};
+        returned = result_.needs_closed_port ? 0 : arrivals.returned;
       }
       stalled = arrivals.moved == 0 ? stalled + 1 : 0;
     }
@@ -625,9 +641,14 @@ DrainResult drain_before_lame_duck(const Context& context, const plan::Node& nod
 }
 
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
-  add_drain_notes(context,
-                  ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run(),
-                  "in lame duck mode, ");
+  auto drained = ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run();
+  // The server may have disconnected the last clients itself, and exited.
+  if (!drained.incomplete_reason.empty()) {
+    const auto now = context.poller.fetch(cluster::Freshness::health(node.name));
+    if (const auto* sample = now.find(node.name); sample != nullptr && sample->refused)
+      drained.incomplete_reason.clear();
+  }
+  add_drain_notes(context, drained, "in lame duck mode, ");
 }
 
 }  // namespace actions

@@ -19,10 +19,11 @@ namespace actions {
 namespace {
 
 clients::DisconnectRate initial_rate(const Context& context, bool is_authentication_costly) {
-  int most_clients = 0;
-  const auto now = context.poller.cached();
-  for (const auto& [node, sample] : now.nodes)
-    most_clients = std::max(most_clients, cluster::client_count(sample));
+  const auto view = cluster::observe(context.plan, context.poller.cached());
+  double most_clients = 0;
+  for (const auto& node : context.plan.nodes)
+    most_clients =
+        std::max(most_clients, playbook::estimate_clients_to_drain(context.plan, view, node.name));
   const auto max = playbook::max_disconnect_rate(context.plan.policy.drain, most_clients);
   return {is_authentication_costly ? clients::DisconnectRate::kSafeRate : max, max};
 }
@@ -74,31 +75,39 @@ base::Result<clients::Arrivals> RateMover::move(const std::string& node,
   const int initial_on_node = load[node];
   clients::ReconnectWindow window(initial_total);
 
+  int budget = 0;  // clients that may have left the node so far
+  int sent = 0;
   base::Wait wait{.interval = std::chrono::milliseconds(1)};
   const auto run_interval = [&]() -> base::Result<bool> {
     const auto started = context_.clock.now();
-    const auto next = batch.begin() + window.disconnected();
+    const auto next = batch.begin() + sent;
     const int left = started < deadline ? static_cast<int>(batch.end() - next) : 0;
+    const int allowed = left > 0 && window.is_open() ? rate_.next(has_backlog(load, node)) : 0;
+    // After its grace period, a server in lame duck mode disconnects clients too.
+    budget += allowed;
     const int count =
-        left > 0 && window.is_open() ? std::min(left, rate_.next(has_backlog(load, node))) : 0;
+        std::clamp(budget - (initial_on_node - load[node]), 0, std::min(left, allowed));
     if (count > 0) TRY(disconnect({next, next + count}));
     TRY(context_.pause(
         std::max(base::nanoseconds(), started + clients::kRateInterval - context_.clock.now())));
 
     load = TRY(count_connections());
     // Clients may have moved to a server that natsctl cannot see.
+    sent += count;
     window.update(
-        count, context_.plan.has_unmonitored_servers() ? initial_total : clients::total_of(load));
+        std::max({sent, initial_on_node - load[node], window.disconnected()}) -
+            window.disconnected(),
+        context_.plan.has_unmonitored_servers() ? initial_total : clients::total_of(load));
     wait.progress = fmt::format("{}: moving clients, {} still connected", node, load[node]);
-    return window.is_stalled() || (count == left && window.has_settled());
+    return window.is_stalled() || ((count == left || load[node] == 0) && window.has_settled());
   };
   TRY(context_.wait_until(wait, run_interval));
 
-  const int missing = window.has_settled() ? 0 : window.offline();
+  const int missing = window.has_settled() ? 0 : std::min(window.offline(), sent);
   const int reconnected = window.disconnected() - missing;
   const int returned =
       std::clamp(load[node] - initial_on_node + window.disconnected(), 0, reconnected);
-  const auto last = batch.begin() + window.disconnected();
+  const auto last = batch.begin() + sent;
   // Unrelated clients also connect to the node, so only a majority is evidence that clients return.
   return clients::Arrivals{.moved = reconnected - returned,
                            .returned = 2 * returned > reconnected ? returned : 0,

@@ -20,8 +20,8 @@ class RateMover {
   using Clients = std::vector<nats::ConnInfo>;
   using Disconnect = std::function<base::Result<void>(const Clients&)>;
 
-  // Never disconnects faster than lame duck mode would on the server with the most clients. Starts
-  // slowly if authentication is costly.
+  // Never disconnects faster than lame duck mode would on a server with a typical number of clients
+  // (playbook::estimate_clients_to_drain()). Starts slowly if authentication is costly.
   explicit RateMover(const Context& context);
 
   // Disconnects `batch` from `node`, and waits until most of it has reconnected. Stops early if

@@ -3,6 +3,7 @@
 #include "tests/support/eventually.h"
 #include "tests/support/wire.h"
 #include "tests/system/e2e/jetstream_client.h"
+#include "tests/system/e2e/js_clients.h"
 #include "tests/system/e2e/testbed.h"
 
 #include <algorithm>
@@ -135,6 +136,28 @@ TEST_SUITE("e2e: stalled consumers") {
                         [&, before = fast.received.load()] { return fast.received > before; });
     CHECK(one_job.reconnects == 0);
     CHECK(prefetching.reconnects == 0);
+  }
+
+  TEST_CASE_FIXTURE(BusyStream,
+                    "slow: nats.js does not reconnect while its R1 consumer is offline" *
+                        doctest::skip(!e2e::has_node_js())) {
+    std::vector<std::string> on_a;
+    for (int i = 0; on_a.size() < 6; ++i) {
+      const auto name = fmt::format("reader-{}", i);
+      client->make_consumer("JOBS", name, R"({"num_replicas":1})");
+      if (client->api("CONSUMER.INFO.JOBS." + name)["cluster"]["leader"].text() == "A")
+        on_a.push_back("JOBS:" + name);
+    }
+    const auto publisher = publish([] {});
+    e2e::JsClients readers("consume.mjs",
+                           fmt::format("127.0.0.1:{}", testbed.client_port("A")),
+                           base::join(on_a, " "));
+    const auto result = restart_a();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    const auto total = readers.finish();
+    for (const auto& pause : total["pauses"].items())
+      CHECK(pause.real() < 15);  // the shortest sleep of nats.js
   }
 
   TEST_CASE_FIXTURE(BusyStream,

@@ -252,7 +252,7 @@ TEST_CASE("devices") {
            Crowd::Kind::devices,
            support::number_from("SIZE", 10'000),
            support::number_from("LEAFS", 10)},
-          {.seconds = 1.5, .cpu = 2, .memory = 1.25, .reconnects = 1.25});
+          {.seconds = 1.15, .cpu = 2, .memory = 1.25, .reconnects = 1.1});
 }
 
 TEST_CASE("accounts") {
