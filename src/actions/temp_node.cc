@@ -60,7 +60,8 @@ Result<ActionStatus> probe_added(Context& context) {
   const auto* temp = TRY(require_temp_node(context));
   auto* executor = TRY(executor_of(context, temp->node.name));
   const auto facts = TRY(executor->facts());
-  if (!facts.running) return ActionStatus::no;
+  // A node drain evicts the temporary Pod of the previous run.
+  if (!facts.running || facts.is_restarting) return ActionStatus::no;
   if (facts.running->release.empty()) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: {} is used by process {}, which natsctl did not start",

@@ -48,7 +48,7 @@ struct Facts {
   bool is_outdated = false;
   bool is_ready = true;  // false if the platform is not routing clients to the server
   // True if a restart() requested by any natsctl process is in progress and the new server has not
-  // started yet.
+  // started yet. Also true while a Pod is being deleted.
   bool is_restarting = false;
   // The machine that the platform scheduled the server on, if any, such as a Pod's Kubernetes node.
   std::string machine = {};

@@ -122,6 +122,7 @@ Result<Facts> TemporaryPodExecutor::facts() {
   for (const auto& [version, image] : pod_record.releases)
     facts.releases.push_back(version);
   facts.machine = pod.node_name;
+  facts.is_restarting = pod.running && pod.terminating;
 
   if (!pod.running) return facts;
   RunningServer server{
