@@ -37,6 +37,7 @@ base::Json Logins::to_json() const {
   return base::Json::object(
       {{"config_loaded", base::format_time(config_loaded)},
        {"accepted", std::vector(accepted.begin(), accepted.end())},
+       {"connected", std::vector(connected.begin(), connected.end())},
        {"rejected", base::Json(base::Json::Object(rejected.begin(), rejected.end()))}});
 }
 
@@ -46,6 +47,8 @@ Logins Logins::from_json(const base::Json& json) {
     logins.config_loaded = *time;
   for (const auto& application : json["accepted"].texts())
     logins.accepted.insert(application);
+  for (const auto& instance : json["connected"].texts())
+    logins.connected.insert(instance);
   for (const auto& [instance, application] : json["rejected"].fields())
     logins.rejected[instance] = application.text();
   return logins;

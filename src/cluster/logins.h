@@ -18,6 +18,7 @@ struct Logins {
   base::WallTime config_loaded = {};
   std::set<std::string> accepted = {};
   std::map<std::string, std::string> rejected = {};  // instance -> application
+  std::set<std::string> connected = {};  // the rejected instances that some server has now
 
   base::Json to_json() const;
   static Logins from_json(const base::Json& json);

@@ -268,8 +268,12 @@ base::Json logins_json(const Session& session, const cluster::Snapshot& now) {
   for (const auto& node : session.plan.nodes) {
     const auto* sample = now.find(node.name);
     if (sample == nullptr || !sample->varz) continue;
-    if (const auto logins = fetch_logins(*session.poller, *sample))
-      json.set(node.name, logins->to_json());
+    auto logins = fetch_logins(*session.poller, *sample);
+    if (!logins) continue;
+    for (const auto& [instance, application] : logins->rejected) {
+      if (cluster::is_connected(now, instance)) logins->connected.insert(instance);
+    }
+    json.set(node.name, logins->to_json());
   }
   return json;
 }

@@ -23,12 +23,15 @@ using enum platform::ControllerState;
 const findings::Kind kVariablesChanged(
     {.id = "variables-changed",
      .severity = findings::Severity::risk,
-     .why = "The servers get the new values only with a restart, and natsctl cannot test all of them.",
-     .explanation =
-         "A ConfigMap or Secret has changed the value of an environment variable of the servers. Such "
-         "variables usually hold passwords or encryption keys. Only the controller reports this risk, "
-         "because it remembers the values with which each server has started.\n\nIf you accept it, the "
-         "controller runs the preflight checks and restarts the servers."});
+     .why =
+         "The servers get the new values only with a restart, and natsctl cannot test all of them.",
+     .explanation = "A ConfigMap or Secret has changed the value of an environment variable of the "
+                    "servers. Such "
+                    "variables usually hold passwords or encryption keys. Only the controller "
+                    "reports this risk, "
+                    "because it remembers the values with which each server has started.\n\nIf you "
+                    "accept it, the "
+                    "controller runs the preflight checks and restarts the servers."});
 
 // Returns a decision if an unready Pod blocks the next run. A broken Pod that the run would replace
 // does not (commands/operations/recovery_restart.h).
@@ -85,14 +88,14 @@ std::optional<Decision> find_hold(const Workload& workload, const Job& job) {
     const auto pods = rejecting_pods(workload);
     return Decision{
         failed,
-        fmt::format(
-            "Revert the change to {}, or give {} the new credentials. Since that change, {} "
-            "{} its connections, so no other change is applied. To continue anyway, {}.",
-            base::first_few(causes, 3),
-            base::first_few(applications, 3),
-            base::first_few(pods, 5),
-            pods.size() == 1 ? "rejects" : "reject",
-            how_to_accept({actions::kLockoutRisk}))};
+        fmt::format("Revert the change to {}, or give {} the new credentials and restart it. Since "
+                    "that change, {} "
+                    "{} its connections, so no other change is applied. To continue anyway, {}.",
+                    base::first_few(causes, 3),
+                    base::first_few(applications, 3),
+                    base::first_few(pods, 5),
+                    pods.size() == 1 ? "rejects" : "reject",
+                    how_to_accept({actions::kLockoutRisk}))};
   }
 
   const auto rotated =

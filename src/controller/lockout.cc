@@ -18,14 +18,15 @@ bool rejects(const cluster::Logins& server, const std::string& application) {
                              [&](const auto& one) { return one.second == application; });
 }
 
-bool is_accepted_again(const LoginsByPod& logins,
+bool is_accepted_again(const History::Baseline& baseline,
+                       const LoginsByPod& logins,
                        const std::string& application,
                        const std::string& pod) {
   return logins.contains(pod) && std::ranges::any_of(logins, [&](const auto& entry) {
            const auto& other = entry.second;
            return other.accepted.contains(application) &&
                   (other.config_loaded >= logins.at(pod).config_loaded ||
-                   rejects(other, application));
+                   (other.config_loaded > baseline.config_loaded && rejects(other, application)));
          });
 }
 
@@ -38,14 +39,18 @@ void add_lockouts(Workload& workload, const LoginsByPod& logins) {
     });
   };
   for (const auto& [pod, server] : logins) {
+    if (server.config_loaded <= baseline.config_loaded) continue;
     for (const auto& rejected : server.rejected) {
       const auto& application = rejected.second;
       const bool was_connected =
           baseline.applications.contains(application) ||
           any_unchanged([&](const auto& other) { return other.accepted.contains(application); });
-      // An instance that an unchanged server rejects too has wrong credentials of its own.
-      if (!was_connected || is_accepted_again(logins, application, pod) ||
-          any_unchanged([&](const auto& other) { return other.rejected.contains(rejected.first); }))
+      // An instance that an unchanged server rejects too, and none has, has wrong credentials of its own.
+      if (!was_connected || is_accepted_again(baseline, logins, application, pod) ||
+          any_unchanged([&](const auto& other) {
+            return other.rejected.contains(rejected.first) &&
+                   !other.connected.contains(rejected.first);
+          }))
         continue;
       if (!history.lockout) history.lockout = {workload.inputs};
       if (history.lockout->applications.size() < kMaxApplications)
@@ -56,9 +61,10 @@ void add_lockouts(Workload& workload, const LoginsByPod& logins) {
 
 void remove_ended_lockouts(Workload& workload, const LoginsByPod& logins) {
   auto& lockout = workload.history.lockout;
+  const auto baseline = workload.history.baseline.value_or(History::Baseline());
   for (auto& entry : lockout->applications) {
     std::erase_if(entry.second, [&](const std::string& pod) {
-      return !workload.set.has_pod(pod) || is_accepted_again(logins, entry.first, pod);
+      return !workload.set.has_pod(pod) || is_accepted_again(baseline, logins, entry.first, pod);
     });
   }
   std::erase_if(lockout->applications, [](const auto& entry) { return entry.second.empty(); });

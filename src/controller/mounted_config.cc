@@ -10,13 +10,7 @@ base::Result<config::ServerConfig> read_mounted_config(
     platform::Kubectl& kubectl,
     const base::Json& pod,
     const std::vector<platform::ServerSource>& sources) {
-  using base::Json;
-  plan::ExecutorSpec executor;
-  executor.pod = pod["metadata"]["name"].text("template");
-  executor.container = platform::server_container(pod["spec"]);
-  const platform::StatefulSet set{.object =
-                                      Json::object({{"spec", Json::object({{"template", pod}})}})};
-  const auto context = TRY(platform::read_template_context(kubectl, set, executor));
+  const auto context = TRY(platform::read_pod_context(kubectl, pod));
 
   const auto read = [&](const plan::fs::path& file) -> base::Result<std::string> {
     for (const auto& source : sources) {

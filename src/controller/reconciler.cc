@@ -580,7 +580,8 @@ bool Reconciler::publish(Workload& workload) {
 
   const auto before = std::exchange(workload.published, status);
   if (status.state != State::waiting &&
-      (status.state != before.state || (status.desired != before.desired && status.state != State::rolling_out))) {
+      (status.state != before.state ||
+       (status.desired != before.desired && status.state != State::rolling_out))) {
     announce(workload,
              name_of(status.state),
              status.reason,

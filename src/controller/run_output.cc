@@ -20,11 +20,32 @@ void read_findings(RunOutput& output, const base::Json& list) {
     if (finding.severity == findings::Severity::note || json["accepted"].boolean()) continue;
     (finding.severity == findings::Severity::error ? errors : risks)
         .push_back(findings::to_line(finding));
-    if (finding.severity == findings::Severity::risk) output.risks.push_back(findings::entry_for(finding));
+    if (finding.severity == findings::Severity::risk)
+      output.risks.push_back(findings::entry_for(finding));
   }
   if (!errors.empty()) output.risks.clear();
   if (!errors.empty() || !risks.empty())
     output.text = base::join(errors.empty() ? risks : errors, " ");
+}
+
+void read_status(RunOutput& output, const base::Json& json) {
+  // The problems come first, because they explain the state of the other servers.
+  for (const auto* list : {"problems", "servers"}) {
+    for (const auto& one : json[list].items()) {
+      const auto health = cluster::parse_health(one["state"].text());
+      const auto is_same = [&](const cluster::Diagnosis& known) {
+        return known.node == one["name"].text() && known.health == health &&
+               known.is_about_server();
+      };
+      if (!health || std::ranges::any_of(output.servers, is_same)) continue;
+      output.servers.push_back(
+          {one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
+      if (const auto* arguments = one.find("arguments"))
+        output.servers.back().command = {.arguments = arguments->texts()};
+    }
+  }
+  for (const auto& [server, one] : json["logins"].fields())
+    output.logins[server] = cluster::Logins::from_json(one);
 }
 
 std::string one_line(std::string text) {
@@ -46,22 +67,7 @@ std::string RunOutput::add(const std::string& line) {
     return text;
   }
 
-  // The problems come first, because they explain the state of the other servers.
-  for (const auto* list : {"problems", "servers"}) {
-    for (const auto& one : (*json)[list].items()) {
-      const auto health = cluster::parse_health(one["state"].text());
-      const auto is_same = [&](const cluster::Diagnosis& known) {
-        return known.node == one["name"].text() && known.health == health &&
-               known.is_about_server();
-      };
-      if (!health || std::ranges::any_of(servers, is_same)) continue;
-      servers.push_back({one["name"].text(), *health, one["cause"].text(), one["remedy"].text()});
-      if (const auto* arguments = one.find("arguments"))
-        servers.back().command = {.arguments = arguments->texts()};
-    }
-  }
-  for (const auto& [server, one] : (*json)["logins"].fields())
-    logins[server] = cluster::Logins::from_json(one);
+  read_status(*this, *json);
 
   const auto event = run::event_from_json(*json);
   if (!event) return {};

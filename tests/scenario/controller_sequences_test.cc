@@ -174,6 +174,7 @@ TEST_SUITE("controller sequences") {
   // `make test-long SUITE=controller` runs these. SEQUENCE=7 selects one, and prints its log.
   TEST_CASE("the controller stays right through 500 sequences" * doctest::skip()) {
     const auto seed = base::parse_int(base::environment_variable("SEQUENCE"));
-    run_sequences(seed ? static_cast<unsigned>(*seed) : 1, seed ? static_cast<unsigned>(*seed) : 500);
+    run_sequences(seed ? static_cast<unsigned>(*seed) : 1,
+                  seed ? static_cast<unsigned>(*seed) : 500);
   }
 }

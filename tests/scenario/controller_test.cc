@@ -107,6 +107,26 @@ TEST_SUITE("controller") {
     CHECK(release.count_accepting() == 3);
   }
 
+  TEST_CASE("controller: a failed login before a change does not hide the lockout") {
+    HelmRelease release({.is_hashed = true, .clients = 9});
+    auto& world = release.world();
+    for (auto& client : world.clients) {
+      for (const auto* pod : {"nats-0", "nats-1", "nats-2"}) {
+        auto mistyped = client;
+        mistyped.reconnects = false;
+        mistyped.password = "typo";
+        world.connect(mistyped, world.hosts.at(pod));
+      }
+    }
+    release.wait(1min);
+    release.set_password("second");
+    expect(release, "Failed");
+    change_cpu(release, "200m");
+    release.wait(10min);
+    expect(release, "Failed", "Revert the change to ConfigMap");
+    CHECK(release.count_accepting() == 2);
+  }
+
   TEST_CASE("controller: a client that was never accepted is not locked out") {
     HelmRelease release({});
     auto stranger = release.world().clients.front();

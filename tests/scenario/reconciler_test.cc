@@ -99,7 +99,8 @@ struct ManagedSet {
         ordinal,
         is_slow || is_pending ? revision : revision_of_pods,
         uids.at(ordinal),
-        is_slow ? "False" : "True", owners));
+        is_slow ? "False" : "True",
+        owners));
     object.set("spec", pod_template(revision_of_pods)["spec"]);
     if (is_pending) object.set("status", *Json::parse(pending_status));
     return object;

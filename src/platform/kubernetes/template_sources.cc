@@ -260,6 +260,15 @@ Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
   return std::optional<MountedFile>();
 }
 
+Result<ServerContext> read_pod_context(Kubectl& kubectl, const base::Json& pod) {
+  using base::Json;
+  plan::ExecutorSpec spec;
+  spec.pod = pod["metadata"]["name"].text("template");
+  spec.container = server_container(pod["spec"]);
+  const StatefulSet set{.object = Json::object({{"spec", Json::object({{"template", pod}})}})};
+  return read_template_context(kubectl, set, spec);
+}
+
 Result<ServerContext> read_template_context(Kubectl& kubectl,
                                             const StatefulSet& set,
                                             const plan::ExecutorSpec& spec) {

@@ -79,4 +79,7 @@ base::Result<ServerContext> read_template_context(Kubectl& kubectl,
                                                   const StatefulSet& set,
                                                   const plan::ExecutorSpec& spec);
 
+// The same for a Pod, or for a Pod template by itself.
+base::Result<ServerContext> read_pod_context(Kubectl& kubectl, const base::Json& pod);
+
 }  // namespace platform

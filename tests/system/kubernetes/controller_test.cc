@@ -606,7 +606,8 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a changed password is refused, and a changed hash stops all changes until it is reverted") {
+  TEST_CASE(
+      "a changed password is refused, and a changed hash stops all changes until it is reverted") {
     const support::Authority authority;
     Served served({.authority = &authority});
     const auto with_users = [](const std::string& users) {
@@ -622,7 +623,8 @@ TEST_SUITE("kubernetes: controller") {
     const std::string carol = ", { user: carol, password: pw }";
 
     const auto at_start = load_times();
-    const auto refused = served.change(with_users("{ user: shop, password: other }"), run::kRefused);
+    const auto refused =
+        served.change(with_users("{ user: shop, password: other }"), run::kRefused);
     CHECK_MESSAGE(refused.has("disruptive-config-change:authorization"), refused.text);
     CHECK(load_times() == at_start);
 

@@ -32,10 +32,12 @@ TEST_SUITE("controller: inputs") {
     auto first = tls_secret(authority);
     auto renewed = tls_secret(authority);
     CHECK(inputs_of(first) == inputs_of(renewed));
-    CHECK(controller::read_certificates(first).digest != controller::read_certificates(renewed).digest);
+    CHECK(controller::read_certificates(first).digest !=
+          controller::read_certificates(renewed).digest);
     CHECK(controller::read_certificates(first).expiry > base::wall_now());
     CHECK(inputs_of(first) != inputs_of(tls_secret(authority, "other")));
-    CHECK(changed_objects(inputs_of(first), inputs_of(tls_secret(support::Authority()))) == std::vector<std::string>{"Secret tls"});
+    CHECK(changed_objects(inputs_of(first), inputs_of(tls_secret(support::Authority()))) ==
+          std::vector<std::string>{"Secret tls"});
 
     first.front().files["/nats.conf"] = renewed.front().files["/nats.conf"] = "pinned_certs: []";
     CHECK(inputs_of(first) != inputs_of(renewed));
@@ -44,7 +46,8 @@ TEST_SUITE("controller: inputs") {
   TEST_CASE("the digest of a password cannot be computed without the Secret's UID") {
     const auto with_uid = [](const std::string& uid) {
       const auto object = base::Json::object({{"metadata", base::Json::object({{"uid", uid}})}});
-      return controller::read_inputs({}, {{"Secret passwords", object, {}, {{"app", "weak"}}}}, "password: weak");
+      return controller::read_inputs(
+          {}, {{"Secret passwords", object, {}, {{"app", "weak"}}}}, "password: weak");
     };
     CHECK(with_uid("1").variables != with_uid("2").variables);
     CHECK(with_uid("1").access != with_uid("2").access);

@@ -231,8 +231,8 @@ TEST_CASE("the metrics pass promtool") {
   const auto promtool = support::find_promtool();
   if (!promtool) return;
   const auto metrics = web::metrics_text(page_of(web_test::long_run(3)));
-  const auto checked =
-      base::run_command({.argv = {*promtool, "check", "metrics"}, .timeout = 90s, .input = metrics});
+  const auto checked = base::run_command(
+      {.argv = {*promtool, "check", "metrics"}, .timeout = 90s, .input = metrics});
   REQUIRE(checked);
   CHECK_MESSAGE(checked->ok(), checked->output);
 }
