@@ -181,6 +181,7 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
 base::Result<void> unpack_binaries(plan::Plan& plan) {
   if (auto& release = plan.release; !release.binary.empty()) {
     const auto binary = TRY(release::open_supplied_binary(release.binary, release.sha256));
+    if (!binary.version.empty()) release.archive = release.binary;
     release.binary = binary.file;
     release.sha256 = binary.sha256;
   }

@@ -3,17 +3,29 @@
 
 #include "actions/action_table.h"
 #include "actions/common/manual_commands.h"
+#include "base/build_info.h"
+#include "base/contains.h"
+#include "base/digest.h"
+#include "base/first_few.h"
+#include "base/printable.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
+#include "checks/version_facts.h"
 #include "cluster/io/stream_access.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/release_path.h"
+#include "plan/plan_writer.h"
 #include "platform/runbook.h"
 #include "playbook/runbook.h"
 #include "rules/changes.h"
-#include "run/recovery_options.h"
+#include "rules/evaluate_rules.h"
+#include "rules/release_path.h"
+#include "rules/rule_reader.h"
 
 #include <algorithm>
 
@@ -27,42 +39,155 @@ namespace {
 // would repeat for each command, and fail while a server is down.
 constexpr const char* kSavedPlan = "natsctl-plan.yaml";
 
-std::string command_that_saves_plan(const Settings& settings) {
-  auto arguments = run::without_options(settings.arguments, {}, {"--playbook", "--keep-online"});
-  if (const auto command = std::ranges::find(arguments, "runbook"); command != arguments.end())
-    *command = "discover";
-  arguments.insert(arguments.end(), {"--out", kSavedPlan});
-  return run::command_line(settings.state_dir_option(), arguments);
+// `plan` has placeholders for its files.
+std::string command_that_saves_plan(plan::Plan plan, playbook::RunbookFiles& files) {
+  auto& release = plan.release;
+  release.binary = files.add(release.archive.empty() ? "BINARY" : "ARCHIVE",
+                             release.archive.empty() ? release.binary : release.archive);
+  release.image_archive = files.add("IMAGE_ARCHIVE", release.image_archive);
+  if (const auto mirror = release::base_url_of({.mirror = release.mirror});
+      mirror && *mirror != release::kOfficialReleases)
+    release.mirror = *mirror;
+  // The commands use none of these, which may name further files.
+  plan.policy.playbook = plan::Policy().playbook;
+  plan.hooks = {};
+  plan.probe.reset();
+  plan.file.clear();
+  return files.here_document(kSavedPlan, plan::write_plan(plan));
 }
 
-// Returns the options that later commands need in addition to the plan file. None contains a
-// secret.
-std::vector<std::string> options_for_later_commands(const Settings& settings) {
-  const auto& auth = settings.auth;
-  const auto& system = settings.system;
-  const std::vector<std::pair<std::string, std::string>> all = {
-      {"--state-dir", settings.state_dir_option()},
-      {"--context", auth.context},
-      {"--user", auth.user},
-      {"--password-file", auth.password.file},
-      {"--token-file", auth.token.file},
-      {"--creds", auth.creds},
-      {"--nkey", auth.nkey.file},
-      {"--tlsca", auth.ca},
-      {"--tlscert", auth.cert},
-      {"--tlskey", auth.key},
-      {"--tlsname", auth.tls_name},
-      {"--system-context", system.context},
-      {"--system-user", system.user},
-      {"--system-password-file", system.password.file},
-      {"--system-creds", system.creds},
-      {"--system-nkey", system.nkey.file}};
+// Where the servers' releases come from.
+struct ReleaseSources {
+  std::vector<std::string> sentences;
+  std::vector<std::string> commands;  // they fetch the binaries
 
-  std::vector<std::string> words;
-  for (const auto& [option, value] : all) {
-    if (!value.empty()) words.insert(words.end(), {option, value});
+  // Returns `release` with the paths at which the runbook's reader has its files.
+  base::Result<plan::Release> add(plan::Release release,
+                                  bool is_supplied,
+                                  playbook::RunbookFiles& files);
+};
+
+base::Result<plan::Release> ReleaseSources::add(plan::Release release,
+                                                bool is_supplied,
+                                                playbook::RunbookFiles& files) {
+  const auto add_once = [](std::vector<std::string>& texts, const std::string& text) {
+    if (!base::contains(texts, text)) texts.push_back(text);
+  };
+  const auto code = [](const std::string& text) { return "`" + base::printable_line(text) + "`"; };
+  if (!release.package.empty())
+    add_once(sentences,
+             "The package " + code(release.package) +
+                 ", which apt downloads and verifies on each host.");
+  if (!release.image.empty())
+    add_once(sentences,
+             fmt::format("The image {}{}. The steps check its version.",
+                         code(release.image),
+                         release.image_archive.empty()
+                             ? ""
+                             : ", from " + code(release.image_archive.filename())));
+  release.image_archive = files.add("IMAGE_ARCHIVE", release.image_archive);
+  if (release.binary.empty() || !release.package.empty()) return release;
+
+  if (release.sha256.empty()) release.sha256 = TRY(base::sha256_of_file(release.binary));
+  auto source =
+      "The file " + code((release.archive.empty() ? release.binary : release.archive).filename());
+  if (is_supplied && release.archive.empty()) {
+    release.binary = files.add("BINARY", release.binary);
+  } else {
+    auto name = "nats-server-v" + release.version;
+    auto fetch = "cat " + files.add("ARCHIVE", release.archive).string();
+    if (!is_supplied) {
+      name = release.binary.parent_path().filename();
+      const auto url = fmt::format("{}/v{}/{}.tar.gz",
+                                   TRY(release::base_url_of({.mirror = release.mirror})),
+                                   release.version,
+                                   name);
+      source = "The download " + code(url);
+      fetch = "curl -fsSL " + base::shell_word(url);
+    }
+    release.binary = files.downloads() / name / "nats-server";
+    const auto check =
+        fmt::format("sha256sum --check <<<'{}  '{}", release.sha256, release.binary.string());
+    add_once(commands,
+             fmt::format("{0} &>/dev/null ||\n  {1} |\n  tar -xzO --wildcards '*/nats-server' | "
+                         "install -D /dev/stdin {2}\n{0}",
+                         check,
+                         fetch,
+                         release.binary.string()));
   }
-  return words;
+  add_once(sentences,
+           fmt::format("{}. The steps verify that the binary has the SHA-256 checksum `{}`.",
+                       source,
+                       release.sha256));
+  return release;
+}
+
+// Unlike the other files, a kubeconfig is read while the commands are generated, so they have its real path.
+std::string replace_kubeconfig(std::string command,
+                               const plan::Plan& plan,
+                               playbook::RunbookFiles& files) {
+  for (const auto& node : plan.nodes) {
+    if (const auto& file = node.executor.kubeconfig; !file.empty())
+      command = base::replace_all(
+          command, base::shell_word(file.string()), files.add("KUBE_CONFIG", file).string());
+  }
+  return command;
+}
+
+// Gives `manual` the commands of each node's platform.
+base::Result<ReleaseSources> add_runbooks(actions::Manual& manual, playbook::RunbookFiles& files) {
+  const auto& plan = manual.plan;
+  ReleaseSources sources;
+  for (const auto& node : plan.nodes) {
+    const auto release =
+        TRY(sources.add(plan.release_of(node), !plan.release.binary.empty(), files));
+    auto runbook = platform::make_runbook(node, release);
+    if (auto read = runbook->read_deployment(plan.policy.drain); !read)
+      return std::move(read).error().in(node.name);
+    manual.runbooks[node.name] = std::move(runbook);
+  }
+  const bool is_upgrade =
+      playbook::release_change_of(manual.steps) != playbook::ReleaseChange::none;
+  return is_upgrade ? sources : ReleaseSources();
+}
+
+std::string describe_origin(const Session& session) {
+  const auto& source = session.source;
+  return fmt::format(
+      "On {} by natsctl {}, from {}the running cluster. Generate it again if the cluster changes "
+      "before you start.",
+      base::format_time(std::chrono::floor<std::chrono::seconds>(base::wall_now())),
+      base::kNatsctlVersion,
+      source.is_file()
+          ? base::markdown_text(plan::fs::path(source.locations.front()).filename().string()) +
+                " and "
+          : "");
+}
+
+std::vector<std::string> describe_stream_impact(const Review& review) {
+  constexpr std::size_t kMaxNames = 9;
+  std::vector<std::string> impact;
+  if (const auto scaled = review.subjects_of(checks::kStreamCopied); !scaled.empty())
+    impact.push_back("These streams get extra replicas meanwhile, to stay online: " +
+                     base::first_few(scaled, kMaxNames) + ".");
+  if (const auto offline = review.subjects_of(cluster::kStreamOffline); !offline.empty())
+    impact.push_back("These are offline while their server restarts: " +
+                     base::first_few(offline, kMaxNames) + ".");
+  return impact;
+}
+
+// Evaluates the catalog for a return from the target to each running version, as a rollback does.
+findings::Findings find_undo_risks(const plan::Plan& plan, const cluster::Snapshot& now) {
+  auto facts = checks::version_facts(plan, now, config::read_server_configs(plan));
+  const auto previous = rules::running_releases(facts);
+  facts.rollback = rules::Rollback::none;
+  findings::Findings found;
+  for (const auto& version : previous) {
+    if (version.text() == plan.release.version) continue;
+    const auto undo = rules::facts_of_hop(facts, plan.release.version, version.text());
+    findings::append(found, rules::evaluate_rules(rules::built_in_rules(), undo));
+  }
+  return found;
 }
 
 // Like cluster::needs_upgraded_leader(), but accounts for the planned scale-up of the stream.
@@ -160,21 +285,21 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto review = review_cluster(*opened, *playbook);
   auto session = opened->with(review.plan);
   if (!session.complete_releases()) return run::kRefused;
-  auto plan = session.plan;
-  if (session.is_discovered) plan.file = kSavedPlan;
+  if (!session.has_target && !source.has_playbook_option)
+    output::print_error(
+        "no version was given, so this runbook restarts the servers; for an upgrade, pass --to "
+        "VERSION");
 
-  const auto& steps = review.preview.steps;
-  actions::Manual manual{.plan = plan,
-                         .steps = steps,
-                         .now = review.now,
-                         .options = options_for_later_commands(settings)};
-  for (auto& node : plan.nodes) {
+  playbook::RunbookFiles files;
+  const auto save_plan = command_that_saves_plan(files.add_files_of(session.plan), files);
+  for (auto& node : session.plan.nodes)
     platform::add_launcher(node, *session.executors.at(node.name));
-    auto runbook = platform::make_runbook(node, plan.release_of(node));
-    if (auto read = runbook->read_deployment(plan.policy.drain); !read)
-      return output::fail(std::move(read).error().in(node.name), run::kRefused);
-    manual.runbooks[node.name] = std::move(runbook);
-  }
+  const auto plan = files.add_files_of(session.plan);
+  const auto& steps = review.preview.steps;
+  actions::Manual manual{
+      .plan = session.plan, .steps = steps, .now = review.now, .plan_file = kSavedPlan};
+  const auto sources = add_runbooks(manual, files);
+  if (!sources) return output::fail(sources.error(), run::kRefused);
   select_streams(manual, session);
   const bool needs_access = needs_more_access(manual, session);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
@@ -182,31 +307,38 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto versions = versions_of(review.path);
   const auto functions = actions::stream_functions(manual);
   const auto commands = [&](const playbook::Step& step) {
-    return actions::find_action(step.action)->manual_commands(manual, step);
+    auto lines = actions::find_action(step.action)->manual_commands(manual, step);
+    for (auto& line : lines)
+      line = replace_kubeconfig(line, session.plan, files);
+    return lines;
   };
   const auto request = [&](const plan::Node& node, const std::string& path) {
-    return manual.runbooks.at(node.name)->request(path);
+    return replace_kubeconfig(manual.runbooks.at(node.name)->request(path), session.plan, files);
   };
   const auto names_plan = [&](const playbook::Step& step) {
     const auto has_file = [](const auto& line) { return line.ends_with(kSavedPlan); };
     return !playbook::is_access_only(step) && std::ranges::any_of(commands(step), has_file);
   };
-  const bool saves_plan =
-      session.is_discovered && (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
+  const bool saves_plan = !functions.empty() || std::ranges::any_of(steps.list, names_plan);
 
-  output::print(
-      playbook::to_runbook({.plan = plan,
-                            .playbook = *playbook,
-                            .view = cluster::observe(plan, review.now),
-                            .preview = review.preview,
-                            .findings = review.findings,
-                            .later_releases = {versions.begin() + 1, versions.end()},
-                            .commands = commands,
-                            .request = request,
-                            .service_name = platform::service_name,
-                            .functions = functions,
-                            .needs_access = needs_access,
-                            .save_plan = saves_plan ? command_that_saves_plan(settings) : ""}));
+  output::print(playbook::to_runbook({.plan = plan,
+                                      .playbook = *playbook,
+                                      .view = cluster::observe(plan, review.now),
+                                      .preview = review.preview,
+                                      .findings = review.findings,
+                                      .later_releases = {versions.begin() + 1, versions.end()},
+                                      .commands = commands,
+                                      .request = request,
+                                      .service_name = platform::service_name,
+                                      .functions = functions,
+                                      .needs_access = needs_access,
+                                      .save_plan = saves_plan ? save_plan : "",
+                                      .files = files,
+                                      .get_release = sources->commands,
+                                      .origin = describe_origin(session),
+                                      .release_source = base::join(sources->sentences, " "),
+                                      .impact = describe_stream_impact(review),
+                                      .undo_findings = find_undo_risks(session.plan, review.now)}));
   return run::kSuccess;
 }
 

@@ -57,6 +57,7 @@ struct Release {
   // The Debian package to install instead of a binary, such as "nats-server=2.10.27-1". Not part of
   // the plan file.
   std::string package = {};
+  fs::path archive = {};  // from which `binary` was unpacked, if any. Not part of the plan file.
 
   bool operator==(const Release&) const = default;
 };

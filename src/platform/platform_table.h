@@ -11,8 +11,7 @@
 #include <string>
 #include <vector>
 
-// The registry of platforms that servers can run on. To add a platform, define a Platform in a new
-// subdirectory, add a row to platform_table.cc, and add its plan keys to plan/node_schema.cc. This
+// The registry of platforms that servers can run on. README.md has the steps for adding one. This
 // header is internal to src/platform.
 namespace platform {
 

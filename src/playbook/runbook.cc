@@ -26,6 +26,7 @@ namespace {
 using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxNamedInRunbook = 9;
+constexpr const char* kPreparationHeading = "Prepare each server";
 constexpr const char* kRecoveryHeading = "Roll back a failed server";
 constexpr const char* kEndpoint = "xendpointx";  // placeholder for the argument of `get`
 
@@ -79,20 +80,25 @@ std::string describe_duration(const RunbookInput& input) {
                     format_estimate(input.plan.policy.drain.duration));
 }
 
-// Findings with one ID share a line.
-std::string list_risks(const RunbookInput& input) {
-  std::string text;
+std::string list_impact(const RunbookInput& input) {
+  auto lines = input.impact;
   const auto& steps = input.preview.steps.list;
   if (std::ranges::any_of(steps, [](const Step& step) { return step.type().stops_server(); }))
-    text = "- Every client is disconnected at least once and must reconnect automatically.\n";
+    lines.insert(lines.begin(),
+                 "Every client is disconnected at least once and must reconnect automatically.");
+  return lines.empty() ? "No server stops." : base::markdown_text(base::join(lines, " "));
+}
 
+// Findings with one ID share a line.
+std::string list_risks(const RunbookInput& input, const findings::Findings& found) {
+  std::string text;
   Texts ids;
-  for (const auto& finding : input.findings) {
+  for (const auto& finding : found) {
     if (finding.severity == findings::Severity::note || base::contains(ids, finding.id)) continue;
     ids.push_back(finding.id);
 
     Texts subjects;
-    for (const auto& same : findings::with_id(input.findings, finding.id)) {
+    for (const auto& same : findings::with_id(found, finding.id)) {
       if (!same.subject.empty() && same.subject != finding.subject &&
           !base::contains(subjects, same.subject))
         subjects.push_back(same.subject);
@@ -115,8 +121,7 @@ std::string list_risks(const RunbookInput& input) {
     std::replace(line.begin(), line.end(), '\n', ' ');
     text += line + "\n";
   }
-  return ids.empty() ? text + "- The preflight checks found no risks specific to this cluster.\n"
-                     : text;
+  return text;
 }
 
 std::string describe_rollback_procedure(const RunbookInput& input) {
@@ -126,23 +131,34 @@ std::string describe_rollback_procedure(const RunbookInput& input) {
   if (release_change_of(input.preview.steps) == ReleaseChange::none)
     return "The version does not change. If a server fails, fix it before you move on to the next "
            "server.";
+  const auto risks = list_risks(input, input.undo_findings);
   return fmt::format(
       "The previous release stays installed on each server. If a server does not come back, stop "
       "and follow \"{}\". To return the whole cluster to the previous release, at any point, "
-      "follow the sections that begin with \"Undo\".",
-      kRecoveryHeading);
+      "follow the sections that begin with \"Undo\". {}",
+      kRecoveryHeading,
+      risks.empty() ? "The release catalog lists no risks for that."
+                    : "That has these risks:\n\n" + std::string(base::trim(risks)));
 }
 
 std::string first_page(const RunbookInput& input) {
+  const auto paragraph = [](const std::string& title, const std::string& text) {
+    return text.empty() ? "" : fmt::format("**{}.** {}\n\n", title, text);
+  };
+  const bool is_upgrade = release_change_of(input.preview.steps) != ReleaseChange::none;
+  const auto risks = list_risks(input, input.findings);
   return fmt::format(
-      "# Runbook for {}: nats-server {}\n\n**Purpose.** {}\n\n**Duration.** "
-      "{}\n\n**Risks.**\n\n{}\n**Rollback.** {}\n\n",
-      input.plan.cluster.empty() ? "the cluster" : base::markdown_text(input.plan.cluster),
-      input.plan.release.version,
-      base::markdown_text(describe_purpose(input)),
-      describe_duration(input),
-      list_risks(input),
-      describe_rollback_procedure(input));
+             "# Runbook for {}: {} nats-server {}\n\n",
+             input.plan.cluster.empty() ? "the cluster" : base::markdown_text(input.plan.cluster),
+             is_upgrade ? "change to" : base::markdown_text(input.playbook.name),
+             input.plan.release.version) +
+         paragraph("Generated", input.origin) +
+         paragraph("Purpose", base::markdown_text(describe_purpose(input))) +
+         paragraph("Release", input.release_source) +
+         paragraph("Duration", describe_duration(input)) + paragraph("Impact", list_impact(input)) +
+         (risks.empty() ? paragraph("Risks", "The preflight checks found none for this cluster.")
+                        : "**Risks.**\n\n" + risks + "\n") +
+         paragraph("Rollback", describe_rollback_procedure(input));
 }
 
 // ---- The commands
@@ -305,7 +321,7 @@ struct Part {
 std::vector<Part> split_into_parts(const RunbookInput& input) {
   const auto& steps = input.preview.steps;
   const auto is_of_member = [&](const Step& step) { return input.plan.is_member(step.node); };
-  std::vector<Part> parts = {{"Prepare each server"}, {"Before the first server", {{"", {}}}}};
+  std::vector<Part> parts = {{kPreparationHeading}, {"Before the first server", {{"", {}}}}};
   for (const auto& server : members_of(steps))
     parts[0].turns.emplace_back(server, std::vector<Step>());
 
@@ -408,7 +424,15 @@ class Procedure {
           "additional steps: {}.\n",
           base::join(omitted_, ", "));
     }
-    return setup(!rollback.empty()) + steps;  // built last, once the variables in use are known
+    // The setup is built last, once the variables in use are known.
+    const auto text = input_.files.expand(setup(!rollback.empty()) + steps);
+    const auto files = input_.files.definitions(text);
+    const auto* note =
+        "If you have the files in its first lines at other paths, set those variables "
+        "beforehand.\n";
+    const auto at = text.find("\n```sh\n");
+    return text.substr(0, at) + (files.empty() ? "" : note) + "\n```sh\n" + base::printable(files) +
+           text.substr(text.find("SERVERS=", at));
   }
 
  private:
@@ -449,6 +473,11 @@ class Procedure {
 
   std::string section(const Part& part) {
     std::string text;
+    if (part.heading == kPreparationHeading && !input_.get_release.empty())
+      text =
+          fmt::format("{}. Get the release unless you have it, and verify it, on this host:\n{}\n",
+                      ++number_,
+                      code_block(base::printable(base::join(input_.get_release, "\n"))));
     for (const auto& [step, scripts] : merge_turns(part)) {
       const auto script = merger_.merge(scripts);
       if (!script.empty()) {

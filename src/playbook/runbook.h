@@ -6,6 +6,7 @@
 #include "plan/plan.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
+#include "playbook/runbook_files.h"
 
 #include <functional>
 #include <string>
@@ -38,10 +39,18 @@ struct RunbookInput {
   bool needs_access = false;
   // The command that writes the plan file used by later commands; empty if no file is needed.
   std::string save_plan = {};
+  RunbookFiles files = {};                    // expands the placeholders in all commands
+  std::vector<std::string> get_release = {};  // commands that download or unpack the release
+  // Sentences for the first page: when and from what the runbook was generated, where the release
+  // comes from, and what happens to streams.
+  std::string origin = {};
+  std::string release_source = {};
+  std::vector<std::string> impact = {};
+  findings::Findings undo_findings = {};  // of returning to the previous version
 };
 
 // Renders the steps as a Markdown runbook for reviewers and operators. The first page covers
-// purpose, duration, risks and rollback. The per-server commands appear only once, with a table of
+// purpose, duration, impact, risks and rollback. The per-server commands appear only once, with a table of
 // per-server values. Every command block can be pasted into bash. No I/O.
 std::string to_runbook(const RunbookInput& input);
 

@@ -115,17 +115,6 @@ bool may_use_plain_http(const DownloadOptions& options) {
 }
 
 // Returns the base URL of the releases, without a final slash.
-Result<std::string> base_url_of(const DownloadOptions& options) {
-  auto url = options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
-                                    : options.mirror;
-  if (url.empty()) url = kOfficialReleases;
-  while (url.ends_with('/'))
-    url.pop_back();
-  if (url.substr(0, url.find('/', url.find("://") + 3)).find('@') != std::string::npos)
-    return Error(ErrorCode::invalid, "the mirror URL must not contain a password");
-  return url;
-}
-
 // Returns the versions of all words like v2.14.7.
 std::vector<nats::Version> tags_in(const std::string& text) {
   const auto is_in_word = [](unsigned char letter) {
@@ -344,6 +333,17 @@ class Fetch {
 
 }  // namespace
 
+Result<std::string> base_url_of(const DownloadOptions& options) {
+  auto url = options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
+                                    : options.mirror;
+  if (url.empty()) url = kOfficialReleases;
+  while (url.ends_with('/'))
+    url.pop_back();
+  if (url.substr(0, url.find('/', url.find("://") + 3)).find('@') != std::string::npos)
+    return Error(ErrorCode::invalid, "the mirror URL must not contain a password");
+  return url;
+}
+
 Platform this_platform() {
   utsname system{};
   ::uname(&system);
@@ -400,8 +400,7 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
   if (!list) {
     const bool is_canceled = list.error().code == ErrorCode::canceled;
     return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
-                 "cannot download the list of releases: " + list.error().what +
-                     "; without network access, name the full version");
+                 "cannot download the list of releases: " + list.error().what);
   }
   auto versions = list->status == 200 ? tags_in(list->body) : std::vector<nats::Version>();
   if (versions.empty())
@@ -419,7 +418,10 @@ Result<std::string> resolve_version(const std::string& name, const DownloadOptio
                     name));
   }
 
-  const auto available = TRY(list_releases(options));
+  auto listed = list_releases(options);
+  if (!listed && listed.error().code == ErrorCode::io)
+    return Error(ErrorCode::io, listed.error().what + "; to skip this, name the full version");
+  const auto available = TRY(std::move(listed));
   const auto last = std::find_if(available.rbegin(), available.rend(), [&](const auto& version) {
     return !series || (version.major == series->major && version.minor == series->minor);
   });

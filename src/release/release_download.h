@@ -94,6 +94,9 @@ base::Result<std::vector<nats::Version>> list_releases(const DownloadOptions& op
 base::Result<std::string> resolve_version(const std::string& name,
                                           const DownloadOptions& options = {});
 
+// Returns the base URL of the mirror that applies, without a trailing slash. It has no password.
+base::Result<std::string> base_url_of(const DownloadOptions& options);
+
 // Returns the cache directory for a version.
 base::Result<std::filesystem::path> cache_directory_of(const std::string& version,
                                                        const DownloadOptions& options);

@@ -57,8 +57,7 @@ const platform::Runbook* Manual::runbook_of(const playbook::Step& step) const {
 }
 
 std::string Manual::natsctl(std::vector<std::string> words) const {
-  words.insert(words.begin(), options.begin(), options.end());
-  words.push_back(plan.file.string());
+  words.push_back(plan_file);
   return "natsctl " + base::shell_line(words);
 }
 

@@ -18,11 +18,11 @@ using platform::Lines;
 
 // The plan and cluster state from which a runbook is generated.
 struct Manual {
-  const plan::Plan& plan;  // the plan file must exist when the commands run
+  const plan::Plan& plan;
   const playbook::Steps& steps;
   const cluster::Snapshot& now;
   cluster::RaftGroups groups = cluster::raft_groups(now);
-  std::vector<std::string> options = {};  // passed to every natsctl command, e.g. credentials
+  std::string plan_file = {};  // must exist when the commands run
   std::map<std::string, std::unique_ptr<platform::Runbook>> runbooks = {};  // by node name
   // The streams and consumers that the runbook changes. Those that the generated commands cannot
   // access are omitted. Both collections hold pointers into the cluster snapshot (`now`), which

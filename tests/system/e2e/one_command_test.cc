@@ -117,7 +117,8 @@ TEST_CASE_FIXTURE(MirroredCluster,
     CHECK(id != ids.at(node));
 
   const auto runbook = run({"runbook", plan, "--to", "2.10.32"}).text;
-  const auto script = "PATH=" + std::string(support::in_build("")) + ":$PATH\n" +
+  const auto script = "PATH=" + std::string(support::in_build("")) +
+                      ":$PATH\nexport CURL_CA_BUNDLE=$SSL_CERT_FILE\n" +
                       support::script_of_upgrade(runbook);
   const auto followed = base::run_command(
       {{"env", "-C", testbed.path(""), "bash", "-e", testbed.file("runbook.sh", script)},

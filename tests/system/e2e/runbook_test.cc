@@ -34,7 +34,14 @@ TEST_SUITE("e2e: runbook") {
     CAPTURE(runbook.text);
     REQUIRE(runbook.exit_code == 0);
     const auto follow = operators_shell(testbed);
-    follow(support::script_of_upgrade(runbook.text));
+    // A colleague has neither the plan, nor the binary at the same path.
+    std::filesystem::remove(testbed.plan());
+    const auto binary = testbed.path("my $files/nats-server");
+    std::filesystem::create_directory(binary.parent_path());
+    std::filesystem::copy_file(options.to.binary, binary);
+    follow("BINARY='" + binary.string() + "'\n" +
+           base::replace_all(
+               support::script_of_upgrade(runbook.text), options.to.binary.string(), "/missing"));
     CHECK(testbed.version("A") == options.to.version);
     CHECK(testbed.version("B") == options.to.version);
     CHECK_FALSE(testbed.answers("C"));
@@ -53,6 +60,24 @@ TEST_SUITE("e2e: runbook") {
            "if replaced; then exit 1; fi\n"
            "curl() { false; }\n"
            "if replaced; then exit 1; fi\n");
+  }
+
+  TEST_CASE("a runbook says where it comes from, and what undoing it would risk") {
+    auto options = e2e::quick();
+    options.members = {"A", "B", "D"};
+    options.from = support::Release::real("2.10");
+    options.to = support::Release::real("newest");
+    options.jetstream = true;
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto runbook = testbed.natsctl({"runbook", testbed.plan()}).text;
+    const auto first_page = runbook.substr(0, runbook.find("## Set up a shell"));
+    for (const std::string part : {"**Generated.** On 20",
+                                   "from plan.yaml",
+                                   "SHA-256",
+                                   "**Impact.**",
+                                   "That has these risks"})
+      CHECK_MESSAGE(first_page.find(part) != std::string::npos, part, first_page);
   }
 
   TEST_CASE(
