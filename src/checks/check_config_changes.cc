@@ -321,9 +321,9 @@ bool may_have_new_secrets(const RunningNode& running) {
 // that was changed in place, where no file has the previous one. A user who is not allowed to
 // connect as natsctl does, such as one for MQTT, has no such connection and is not tried.
 std::set<std::string> find_rejected_passwords(const RunningNode& running,
-                                              const config::AuthSettings& next,
                                               const std::vector<nats::ConnInfo>& clients) {
   constexpr std::size_t kMaxConcurrentLogins = 8;
+  const auto next = running.config.client_auth().value_or(config::AuthSettings());
   std::set<std::string> connected;
   for (const auto& client : clients) {
     if ((client.type.empty() || client.type == "nats") && !cluster::is_leaf_node(client) &&
@@ -387,24 +387,21 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
 // Detects clients that the new config would reject or move to another account. Omits user names,
 // since some servers report a client's token as its user name.
 void add_lost_clients(ConfigChanges& changes,
-                      const RunningNode& running,
-                      const std::vector<nats::ConnInfo>& clients) {
-  const auto auth_settings = running.config.client_auth();
+                      const config::ServerConfig& config,
+                      const std::vector<nats::ConnInfo>& clients,
+                      const std::set<std::string>& with_new_password) {
+  const auto auth_settings = config.client_auth();
   if (!auth_settings || auth_settings->token) return;
 
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
-  auto with_new_password = users_with_new_password(running, &config::ServerConfig::client_auth);
-  if (with_new_password.empty())
-    with_new_password = find_rejected_passwords(running, *auth_settings, clients);
   for (const auto& client : clients) {
-    if (!config::uses_client_auth(client, running.config)) continue;
+    if (!config::uses_client_auth(client, config)) continue;
     const auto next = with_new_password.contains(client.authorized_user)
                           ? std::nullopt
                           : config::next_account(client, *auth_settings);
     if (next == config::account_of(client)) continue;
-    const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
-    (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));
+    (next ? moved : rejected).push_back(cluster::instance_name(client));
   }
   for (auto* names : {&rejected, &moved}) {
     std::ranges::sort(*names);
@@ -521,7 +518,9 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
   add_changed_settings(changes, running, accounts);
   add_hidden_streams(changes, running);
   add_lost_routes(changes, running);
-  add_lost_clients(changes, running, clients);
+  auto with_new_password = users_with_new_password(running, &config::ServerConfig::client_auth);
+  if (with_new_password.empty()) with_new_password = find_rejected_passwords(running, clients);
+  add_lost_clients(changes, running.config, clients, with_new_password);
   TRY(add_lost_leaf_nodes(changes, running));
   add_changed_secret(changes, running, running.input.plan.auth);
   if (const auto& auth = running.input.plan.system_auth)
@@ -532,8 +531,9 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
 
 // Uses the config key as the finding's subject, so that accepting it once covers all servers.
 findings::Finding config_change_finding(const ConfigChange& change,
-                                        const std::vector<std::string>& nodes) {
-  const auto what = fmt::format("The config on {} {}.", base::first_few(nodes, 5), change.what);
+                                        const std::set<std::string>& nodes) {
+  const auto what = fmt::format(
+      "The config on {} {}.", base::first_few({nodes.begin(), nodes.end()}, 5), change.what);
   if (change.impact.empty()) return kHarmlessConfigChange.at(change.key, what);
   auto finding = kConfigChange.at(change.key, what, change.remedy);
   finding.why = change.impact;
@@ -563,7 +563,21 @@ findings::Findings check_config_changes(const Input& input) {
     return {};
   });
   for (const auto& [change, nodes] : nodes_by_change)
-    found.push_back(config_change_finding(change, {nodes.begin(), nodes.end()}));
+    found.push_back(config_change_finding(change, nodes));
+  return found;
+}
+
+findings::Findings check_proposed_users(const std::vector<ProposedConfig>& configs) {
+  std::map<ConfigChange, std::set<std::string>> nodes_by_change;
+  for (const auto& proposed : configs) {
+    ConfigChanges changes;
+    add_lost_clients(changes, proposed.next, proposed.clients, {});
+    for (const auto& change : changes)
+      nodes_by_change[change].insert(proposed.node);
+  }
+  findings::Findings found;
+  for (const auto& [change, nodes] : nodes_by_change)
+    found.push_back(config_change_finding(change, nodes));
   return found;
 }
 

@@ -22,24 +22,6 @@ const findings::Kind kPermissionRevoked(
 
 namespace {
 
-// The subjects of recently written streams on all servers, by account and stream name.
-using ActiveStreams = std::map<std::string, std::map<std::string, std::vector<std::string>>>;
-
-ActiveStreams find_active_streams(const cluster::Snapshot& now) {
-  ActiveStreams streams;
-  for (const auto& [node, sample] : now.nodes) {
-    if (!sample.jetstream) continue;
-    const auto& jsz = sample.jetstream->jsz;
-    for (const auto& account : jsz.account_details) {
-      for (const auto& stream : account.stream_detail) {
-        if (nats::was_written_recently(stream, jsz.now))
-          streams[account.name][stream.name] = stream.config.subjects;
-      }
-    }
-  }
-  return streams;
-}
-
 // The access that one user would lose.
 struct Revocation {
   std::set<std::string> subscribers;
@@ -73,6 +55,24 @@ void add_denied_streams(Revocation& lost,
   }
 }
 
+void add_revocations(std::map<std::string, Revocation>& by_user,
+                     const ProposedConfig& proposed,
+                     const ActiveStreams& streams) {
+  const auto next = config::permissions_by_user(proposed.next);
+  auto current = config::permissions_by_user(proposed.current);
+  std::set<std::string> compared;
+  for (const auto& client : proposed.clients) {
+    const auto& user = client.authorized_user;
+    if (!next.contains(user) || !config::uses_client_auth(client, proposed.next)) continue;
+    auto& lost = by_user[user];
+    lost.clients.insert(cluster::instance_name(client));
+    add_denied_subscriptions(lost, client, next.at(user).subscribe);
+    const auto own = streams.find(config::account_of(client));
+    if (compared.insert(user).second && own != streams.end())
+      add_denied_streams(lost, own->second, current[user].publish, next.at(user).publish);
+  }
+}
+
 findings::Findings report_revocations(const std::map<std::string, Revocation>& by_user) {
   const auto few = [](const std::set<std::string>& names) {
     return base::first_few({names.begin(), names.end()}, 3);
@@ -100,38 +100,49 @@ findings::Findings report_revocations(const std::map<std::string, Revocation>& b
 
 }  // namespace
 
+ActiveStreams find_active_streams(const cluster::Snapshot& now) {
+  ActiveStreams streams;
+  for (const auto& [node, sample] : now.nodes) {
+    if (!sample.jetstream) continue;
+    const auto& jsz = sample.jetstream->jsz;
+    for (const auto& account : jsz.account_details) {
+      for (const auto& stream : account.stream_detail) {
+        if (nats::was_written_recently(stream, jsz.now))
+          streams[account.name][stream.name] = stream.config.subjects;
+      }
+    }
+  }
+  return streams;
+}
+
 findings::Findings check_permissions(const Input& input) {
-  auto streams = find_active_streams(input.now);
+  const auto streams = find_active_streams(input.now);
   std::map<std::string, Revocation> by_user;
   std::mutex mutex;
   auto found = check_running_nodes(input, [&](const RunningNode& running) -> findings::Findings {
-    const auto next = config::permissions_by_user(running.config);
-    if (next.empty() || !running.pending_edit()) return {};
+    if (config::permissions_by_user(running.config).empty() || !running.pending_edit()) return {};
     const auto clients =
         input.poller->clients(running.node.name, cluster::Poller::Subjects::detail);
     if (!clients) return {clients_not_listed(running.node.name, clients.error())};
     const auto* replaced = running.config.replaced();
-    auto current = replaced ? config::permissions_by_user(*replaced) : next;
-
     const std::lock_guard guard(mutex);
-    std::set<std::string> compared;
-    for (const auto& client : *clients) {
-      const auto& user = client.authorized_user;
-      if (!next.contains(user) || !config::uses_client_auth(client, running.config)) continue;
-      auto& lost = by_user[user];
-      lost.clients.insert(cluster::instance_name(client));
-      add_denied_subscriptions(lost, client, next.at(user).subscribe);
-      if (compared.insert(user).second)
-        add_denied_streams(lost,
-                           streams[config::account_of(client)],
-                           current[user].publish,
-                           next.at(user).publish);
-    }
+    add_revocations(
+        by_user,
+        {running.node.name, replaced ? *replaced : running.config, running.config, *clients},
+        streams);
     return {};
   });
 
   findings::append(found, report_revocations(by_user));
   return found;
+}
+
+findings::Findings check_proposed_permissions(const std::vector<ProposedConfig>& configs,
+                                              const ActiveStreams& streams) {
+  std::map<std::string, Revocation> by_user;
+  for (const auto& proposed : configs)
+    add_revocations(by_user, proposed, streams);
+  return report_revocations(by_user);
 }
 
 }  // namespace checks

@@ -55,6 +55,24 @@ findings::Finding clients_not_listed(const std::string& node, const base::Error&
 // the permission to publish to an active stream.
 findings::Findings check_permissions(const Input& input);
 
+// A change to a server's config, and the clients that it could affect.
+struct ProposedConfig {
+  const std::string& node;
+  const config::ServerConfig& current;
+  const config::ServerConfig& next;
+  const std::vector<nats::ConnInfo>& clients;
+};
+
+// The subjects of recently written streams, by account and stream name.
+using ActiveStreams = std::map<std::string, std::map<std::string, std::vector<std::string>>>;
+ActiveStreams find_active_streams(const cluster::Snapshot& now);
+
+// The parts of check_config_changes() and check_permissions() that concern clients, for a rehearsal,
+// whose sandbox does not have them. Passwords are not compared. No I/O.
+findings::Findings check_proposed_users(const std::vector<ProposedConfig>& configs);
+findings::Findings check_proposed_permissions(const std::vector<ProposedConfig>& configs,
+                                              const ActiveStreams& streams);
+
 // Checks that a run will not accidentally enable JetStream, or disable it on a server that has
 // streams.
 findings::Findings check_jetstream_toggle(const Input& input);

@@ -43,6 +43,7 @@ struct Clients {
   std::int64_t probe_clients = 0;        // listed connections that belong to natsctl's probe
   std::vector<nats::ConnInfo> first{};   // the first few non-probe connections
   std::set<std::string> applications{};  // application_name() of each listed connection
+  std::set<std::string> instances{};     // instance_name() of each
   plan::Failover failover = plan::Failover::immediate;  // the worst among the listed connections
 };
 
@@ -190,7 +191,7 @@ struct NodeBaseline {
   std::set<std::string> gateways = {};  // clusters connected through a gateway
   bool is_leaf_of_member = false;       // was connected to another plan node as a leaf node
   std::set<std::string> accepted_applications = {};  // applications that had authenticated
-  std::set<std::string> rejected_instances = {};     // clients that had been rejected
+  std::set<std::string> rejected_instances = {};     // rejected, and connected to no server
   // Cluster-wide JetStream state immediately before the node was changed.
   std::optional<JetStreamBaseline> jetstream = {};
   // Cluster-wide JetStream state immediately before the server was stopped. It is kept until a

@@ -157,6 +157,12 @@ std::set<std::string> accepted_applications(const Sample& sample) {
   return applications;
 }
 
+bool is_connected(const Snapshot& snapshot, const std::string& instance) {
+  return std::ranges::any_of(snapshot.nodes, [&](const auto& node) {
+    return node.second.clients && node.second.clients->instances.contains(instance);
+  });
+}
+
 NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   const auto* sample = snapshot.find(node);
   const auto view = make_node_view(sample);
@@ -170,8 +176,9 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
 
   baseline.accepted_applications = accepted_applications(*sample);
   if (sample->auth_results) {
-    for (const auto& [instance, application] : sample->auth_results->rejected)
-      baseline.rejected_instances.insert(instance);
+    for (const auto& [instance, application] : sample->auth_results->rejected) {
+      if (!is_connected(snapshot, instance)) baseline.rejected_instances.insert(instance);
+    }
   }
 
   baseline.is_leaf_of_member =
@@ -230,6 +237,7 @@ Clients summarize_clients(nats::Connz connz) {
     }
     if (has_attempted_auth(client)) {
       clients.applications.insert(application_name(client));
+      clients.instances.insert(instance_name(client));
       clients.failover = std::max(clients.failover, failover_of(client));
     }
     if (clients.first.size() < kMaxListedClients) clients.first.push_back(std::move(client));

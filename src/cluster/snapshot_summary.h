@@ -39,6 +39,10 @@ int total_clients(const Snapshot& snapshot);  // of all servers
 // host.
 std::string describe_clients(const Sample& sample);
 
+// Returns whether a server lists a client with this instance_name(). If it was rejected earlier, its
+// credentials have since been corrected.
+bool is_connected(const Snapshot& snapshot, const std::string& instance);
+
 // Returns the applications and leaf nodes in the sample that have successfully authenticated with
 // this server process.
 std::set<std::string> accepted_applications(const Sample& sample);

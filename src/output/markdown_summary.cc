@@ -2,6 +2,8 @@
 #include "base/printable.h"
 #include "findings/not_checked.h"
 #include "output/reports.h"
+#include "playbook/playbook.h"
+#include "playbook/reload.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +16,9 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   const auto result = make_run_result(events);
   auto text = fmt::format("## {}\n\n**{}** (exit code {})\n\n| check | result |\n|---|---|\n",
                           base::markdown_text(title),
-                          exit_code == run::kSuccess ? "Passed" : "Failed",
+                          exit_code != run::kSuccess ? "Failed"
+                          : events.empty()           ? "Skipped"
+                                                     : "Passed",
                           exit_code);
   for (const auto& finding : more) {
     text += fmt::format("| {} | {} {} |\n",
@@ -27,8 +31,13 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   if (events.empty()) return text;
 
   const bool done = result.state.succeeded();
-  text += fmt::format("| upgrade to {} | {} {} |\n",
-                      base::markdown_text(result.state.release),
+  const bool is_upgrade =
+      playbook::release_change_of(result.state.steps) != playbook::ReleaseChange::none;
+  const auto operation = is_upgrade ? "upgrade to " + result.state.release
+                         : result.state.playbook == playbook::kReload ? "config change"
+                                                                      : result.state.playbook;
+  text += fmt::format("| {} | {} {} |\n",
+                      base::markdown_text(operation),
                       done ? "✅" : "❌",
                       base::markdown_text(done ? "succeeded" : result.state.message));
   for (const auto& step : result.steps) {

@@ -13,6 +13,7 @@
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "platform/platform.h"
+#include "rehearsal/recorded_clients.h"
 
 #include <array>
 #include <cmath>
@@ -226,6 +227,25 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
   return snapshot;
 }
 
+// The servers of a cluster have the same users, or check_users() reports it.
+Result<void> record_clients(ClusterSnapshot& snapshot,
+                            const plan::Plan& plan,
+                            const cluster::Poller& poller,
+                            const cluster::Snapshot& now) {
+  using Subjects = cluster::Poller::Subjects;
+  for (const auto& node : snapshot.nodes) {
+    const auto* sample = now.find(node.name);
+    const bool is_large = sample != nullptr && sample->varz &&
+                          sample->varz->subscriptions > cluster::kMaxSubscriptions;
+    const auto connected = poller.clients(node.name, is_large ? Subjects::omit : Subjects::detail);
+    if (!connected) return Error(connected.error()).in(node.name);
+    auto& known = snapshot.clients[plan.cluster_of(node.name)];
+    known.insert(known.end(), connected->begin(), connected->end());
+    known = summarize_clients(known, node.config);
+  }
+  return {};
+}
+
 // Returns the redacted config as an array of lines, so that snapshots have readable diffs.
 Json redacted_config_lines(config::ServerConfig config) {
   config::ConfigEditor(config).remove_secrets();
@@ -358,6 +378,8 @@ Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
     snapshot.nodes.push_back(*std::move(read));
   }
   snapshot.streams = TRY(read_streams(poller, now));
+  snapshot.active_streams = checks::find_active_streams(now);
+  TRY(record_clients(snapshot, plan, poller, now));
   snapshot.plan = topology_of(plan);
   snapshot.plan->release.version = snapshot.nodes.front().version();
   return snapshot;
@@ -370,6 +392,12 @@ std::string to_text(const ClusterSnapshot& snapshot) {
   auto streams = Json::array();
   for (const auto& stream : snapshot.streams)
     streams.push(without_volatile_data(stream.to_json()));
+  auto clients = Json::object();
+  for (const auto& [name, connected] : snapshot.clients)
+    clients.set(name, clients_to_json(connected));
+  auto active = Json::object();
+  for (const auto& [account, subjects] : snapshot.active_streams)
+    active.set(account, Json(Json::Object(subjects.begin(), subjects.end())));
   const auto plan = snapshot.plan ? base::split(base::trim(plan::write_plan(*snapshot.plan)), '\n')
                                   : std::vector<std::string>();
   const auto taken = std::chrono::floor<std::chrono::seconds>(snapshot.taken);
@@ -379,7 +407,9 @@ std::string to_text(const ClusterSnapshot& snapshot) {
                        {"taken", base::format_time(taken)},
                        {"plan", Json(plan)},
                        {"nodes", std::move(nodes)},
-                       {"streams", std::move(streams)}})
+                       {"streams", std::move(streams)},
+                       {"active_streams", std::move(active)},
+                       {"clients", std::move(clients)}})
              .dump_pretty() +
          "\n";
 }
@@ -414,6 +444,12 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   }
   for (const auto& stream : (*json)["streams"].items())
     snapshot.streams.push_back(StreamModel::from_json(stream));
+  for (const auto& [account, streams] : (*json)["active_streams"].fields()) {
+    for (const auto& [stream, subjects] : streams.fields())
+      snapshot.active_streams[account][stream] = subjects.texts();
+  }
+  for (const auto& [name, clients] : (*json)["clients"].fields())
+    snapshot.clients[name] = clients_from_json(clients);
   if ((*json)["plan"].items().empty()) return snapshot;
   auto plan = plan_from_json((*json)["plan"]);
   if (!plan) return std::move(plan).error().in(file.string());

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "checks/config_checks.h"
 #include "cluster/io/poller.h"
 #include "cluster/sample.h"
 #include "config/read_config.h"
@@ -42,6 +43,9 @@ struct ClusterSnapshot {
   base::WallTime taken = {};
   std::vector<NodeSnapshot> nodes = {};
   std::vector<StreamModel> streams = {};
+  // See summarize_clients(). They are not kept by server, because a client may move to any of them.
+  std::map<std::string, std::vector<nats::ConnInfo>> clients = {};  // by cluster name
+  checks::ActiveStreams active_streams = {};
   // What discovery would find, for a short plan: the nodes, the place of the temporary node, the
   // drain settings and the running version. Never has commands, credentials or binaries.
   std::optional<plan::Plan> plan = {};

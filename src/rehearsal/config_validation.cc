@@ -6,9 +6,11 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "config/config_editor.h"
+#include "nats/config_parser.h"
 #include "net/certificate_authority.h"
 #include "rehearsal/sandbox_directory.h"
 
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
@@ -28,8 +30,37 @@ Result<void> write_placeholder_pem(const fs::path& directory) {
   return base::write_file(directory / config::kPlaceholderPem, issued.certificate + issued.key);
 }
 
-// Returns the errors that the binary reports, without their positions in the generated file.
-Result<std::vector<std::string>> find_errors(const fs::path& binary, const fs::path& directory) {
+using Positions = std::map<std::int64_t, std::string>;  // by line of the generated file
+
+void add_positions(Positions& positions,
+                   const nats::ConfigValue& generated,
+                   const nats::ConfigValue& original) {
+  if (const auto& place = original.place(); place.file)
+    positions.emplace(
+        generated.place().line,
+        fmt::format("{}:{}: ", fs::path(*place.file).filename().string(), place.line));
+  for (const auto& field : generated.fields()) {
+    if (const auto* same = original.find(field.key)) add_positions(positions, field.value, *same);
+  }
+  for (std::size_t i = 0; i < std::min(generated.items().size(), original.items().size()); ++i)
+    add_positions(positions, generated.items()[i], original.items()[i]);
+}
+
+// Returns where the lines of `text`, which was generated from `original`, come from.
+Positions find_positions(const std::string& text, const config::ServerConfig& original) {
+  const auto no_variable = [](const std::string&) { return std::optional<std::string>(); };
+  const auto no_file = [](const fs::path&) -> Result<std::string> { return std::string(); };
+  Positions positions;
+  if (const auto generated = nats::parse_config(text, kConfigFile, no_variable, no_file))
+    add_positions(positions, *generated, original.tree());
+  return positions;
+}
+
+// Returns the errors that the binary reports. Positions in the generated file are translated, or else
+// removed.
+Result<std::vector<std::string>> find_errors(const fs::path& binary,
+                                             const fs::path& directory,
+                                             Positions positions) {
   const auto result = TRY(base::run_command({{"sh",
                                               "-c",
                                               R"(cd "$0" && exec env -i "$@")",
@@ -43,7 +74,10 @@ Result<std::vector<std::string>> find_errors(const fs::path& binary, const fs::p
   for (const auto& line : base::split(config::explain_config_error(result.output), '\n')) {
     const auto file = line.find(kConfigFile + std::string(":"));
     const auto end = file == std::string::npos ? file : line.find(": ", file);
-    if (!line.empty()) errors.push_back(end == std::string::npos ? line : line.substr(end + 2));
+    if (end == std::string::npos && !line.empty()) errors.push_back(line);
+    if (end == std::string::npos) continue;
+    const auto number = base::parse_int(base::split(line.substr(file, end + 1 - file), ':').at(1));
+    errors.push_back(positions[number ? *number : 0] + line.substr(end + 2));
   }
   if (errors.empty()) errors.push_back(fmt::format("exit status {}", result.status));
   return errors;
@@ -65,11 +99,14 @@ Result<ConfigValidation> validate_configs(const ClusterSnapshot& cluster,
     replaced.merge(config::ConfigEditor(config).use_placeholders());
     TRY(base::write_file(directory->path() / kConfigFile, config.text()));
 
+    // A snapshot has no positions of the current config.
+    const auto positions =
+        node.next_config ? find_positions(config.text(), *node.next_config) : Positions();
     auto tested = releases.path;
     if (node.next_config && running->second.version != tested.front().version)
       tested.insert(tested.begin(), running->second);
     for (const auto& release : tested) {
-      auto errors = TRY(find_errors(release.binary, directory->path()));
+      auto errors = TRY(find_errors(release.binary, directory->path(), positions));
       // The server may have tried to read a placeholder, whose key is reported as untested.
       std::erase_if(errors, [](const std::string& error) {
         return error.find("open placeholder-") != std::string::npos;

@@ -84,6 +84,7 @@ struct Verdict {
   std::string verified = {};              // the result of comparing the streams, if they are intact
   std::string damage = {};                // the first difference, if they are not
   std::vector<std::string> omitted = {};  // see omitted_parts()
+  bool has_reloaded = false;              // a config change succeeded before `run`
 
   // Returns whether `findings` prevented the run.
   bool is_refused() const { return run.reason == run::Reason::findings && !findings.empty(); }
@@ -105,6 +106,9 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
   };
 
   auto listed = found;
+  if (verdict.has_reloaded)
+    listed.push_back(
+        {.id = "config change", .severity = findings::Severity::note, .what = "succeeded"});
   if (!verdict.verified.empty())
     listed.push_back(
         {.id = "JetStream", .severity = findings::Severity::note, .what = verdict.verified});
@@ -125,6 +129,21 @@ int report_start_failure(const Options& options, const plan::Plan& plan, const b
   const commands::RunSummary failed{.reason = run::Reason::not_rehearsed};
   return write_reports(
       options, plan.cluster, {.run = failed, .findings = {kSandboxFailed.at({}, error.what)}});
+}
+
+// A pipeline also runs when there is no newer version, which is not a failure.
+int report_skipped(const commands::Settings& settings,
+                   const Options& options,
+                   const plan::Plan& plan) {
+  const auto what =
+      "Every server already runs " + plan.release.version + ", and there is no config to test.";
+  const auto line =
+      "rehearsal: skipped. " + what + "\nPass --to VERSION, --config FILE or --playbook restart.";
+  settings.output == output::Output::text ? output::print_line(line) : output::print_error(line);
+  return write_reports(options,
+                       plan.cluster,
+                       {.run = {.reason = run::Reason::succeeded},
+                        .findings = {findings::kPartNotRehearsed.at({}, what)}});
 }
 
 // Compares the data after the upgrade, and adjusts the exit code.
@@ -263,7 +282,8 @@ Verdict change_sandbox(commands::Session& session,
     if (const auto left = reloaded.run.time_left)
       run_options.deadline = base::format_duration(*left);
   }
-  Verdict verdict{.run = run_upgrade_path(session, model, omissions, run_options)};
+  Verdict verdict{.run = run_upgrade_path(session, model, omissions, run_options),
+                  .has_reloaded = !sandbox.next_configs.empty()};
   if (has_effect(model, playbook::Effect::reloads_config)) report_untested_reload(verdict);
   return verdict;
 }
@@ -361,10 +381,13 @@ int read_next_configs(const Options& options, Input& input) {
   return run::kSuccess;
 }
 
-// Chooses the path and runs the checks that need only `input.cluster`. Returns the exit code. A
-// config change is checked later, on the sandbox.
+// Chooses the path and runs the checks that need only `input.cluster`. Returns the exit code. The
+// sandbox runs the remaining checks of a config change.
 int review_snapshot(const commands::Settings& settings, const Options& options, Input& input) {
   if (const int exit_code = read_next_configs(options, input)) return exit_code;
+  if (const int exit_code = report_findings(
+          settings, options, input.plan, check_recorded_clients(input.plan, input.cluster)))
+    return exit_code;
   input.path = {input.plan.release};
   if (!options.config.empty() && !changes_version(input.plan, input.cluster)) return run::kSuccess;
 
@@ -464,9 +487,7 @@ int prepare_and_rehearse(const commands::Settings& settings, const Options& opti
   const bool needs_target =
       !input.has_target || input.playbook.release != playbook::ReleaseChange::none;
   if (options.config.empty() && needs_target && !changes_version(input.plan, input.cluster)) {
-    const auto what = "every server already runs " + input.plan.release.version +
-                      "; pass --to VERSION, --config FILE or --playbook restart";
-    return report_start_failure(options, input.plan, {base::ErrorCode::invalid, what});
+    return report_skipped(settings, options, input.plan);
   }
 
   const auto binaries = SandboxDirectory::create();

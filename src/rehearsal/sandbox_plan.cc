@@ -248,7 +248,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   if (changed == servers.end()) return sandbox;
 
   // The header makes the servers reload even if the change is limited to replaced keys.
-  sandbox.left_out = {"changes to names, addresses, paths, certificates and account JWTs"};
+  sandbox.left_out = {"changes to names, addresses, paths, secrets, certificates and account JWTs"};
   TRY(write_configs({changed, servers.end()}, "# changed\n", sandbox.left_out));
   sandbox.next_configs = directory / "next/{node}.conf";
   return sandbox;

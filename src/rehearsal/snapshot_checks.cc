@@ -70,6 +70,19 @@ findings::Findings check_snapshot(const plan::Plan& plan,
   return found;
 }
 
+findings::Findings check_recorded_clients(const plan::Plan& plan, const ClusterSnapshot& snapshot) {
+  std::vector<checks::ProposedConfig> configs;
+  for (const auto& node : snapshot.nodes) {
+    if (!node.next_config) continue;
+    const auto clients = snapshot.clients.find(plan.cluster_of(node.name));
+    if (clients != snapshot.clients.end())
+      configs.push_back({node.name, node.config, *node.next_config, clients->second});
+  }
+  auto found = checks::check_proposed_users(configs);
+  findings::append(found, checks::check_proposed_permissions(configs, snapshot.active_streams));
+  return found;
+}
+
 plan::ShortOutages find_short_outages(const plan::Plan& plan,
                                       const ClusterSnapshot& snapshot,
                                       const playbook::Playbook& playbook) {

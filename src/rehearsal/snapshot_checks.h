@@ -14,6 +14,9 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                                   const ClusterSnapshot& snapshot,
                                   const playbook::Playbook& playbook);
 
+// Reports what NodeSnapshot::next_config would do to the recorded clients.
+findings::Findings check_recorded_clients(const plan::Plan& plan, const ClusterSnapshot& snapshot);
+
 // Estimates the outages of the recorded cluster. A snapshot does not say which client libraries are
 // connected, so a live review may find more short ones.
 plan::ShortOutages find_short_outages(const plan::Plan& plan,

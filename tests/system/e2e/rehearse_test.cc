@@ -219,7 +219,7 @@ TEST_SUITE("e2e: rehearse") {
     check_detected(testbed, {"config-rejected  B", "max_paylod"});
   }
 
-  TEST_CASE("a rehearsal to the running version does not pass") {
+  TEST_CASE("a rehearsal to the running version is skipped, and does not pass") {
     const Testbed testbed;
     testbed.up();
     const auto url = "http://127.0.0.1:" + std::to_string(testbed.monitor_port("A"));
@@ -227,8 +227,18 @@ TEST_SUITE("e2e: rehearse") {
         "short.yaml",
         "apiVersion: natsctl/v1\nkind: ClusterPlan\ndiscover: { urls: '" + url + "' }\n");
     for (const auto& plan : {std::string(testbed.before()), std::string(without_version)}) {
-      const auto result = testbed.natsctl({"rehearse", plan});
-      CHECK_MESSAGE(support::ended_with(result, run::Reason::not_rehearsed), result.text);
+      const auto result = testbed.natsctl({"rehearse",
+                                           plan,
+                                           "--summary",
+                                           testbed.path("summary.md"),
+                                           "--junit",
+                                           testbed.path("result.xml")});
+      CHECK_MESSAGE(result.exit_code == 0, result.text);
+      CHECK(result.has("rehearsal: skipped"));
+      CHECK(base::read_or_empty(testbed.path("summary.md")).find("**Skipped**") !=
+            std::string::npos);
+      CHECK(base::read_or_empty(testbed.path("result.xml"))
+                .find(R"(tests="1" failures="0" errors="0" skipped="1")") != std::string::npos);
     }
   }
 
@@ -263,6 +273,8 @@ TEST_SUITE("e2e: rehearse") {
     const auto typo = rehearse("max_paylod: 2MB\n", {"--snapshot", snapshot});
     CHECK_MESSAGE(support::finds(typo.text, "config-rejected"), typo.text);
     CHECK(typo.exit_code == run::kRefused);
+    CHECK(
+        typo.has("A.conf:" + std::to_string(std::ranges::count(testbed.config_of("A"), '\n') + 1)));
 
     const auto change = "max_payload: 2MB\nlog_file: '" + testbed.path("new.log").string() + "'\n";
     const auto reloaded = rehearse(change, {"--snapshot", snapshot});

@@ -243,6 +243,71 @@ TEST_CASE("a client lockout is reported in advance, or stops the run after the f
             now, [&](const auto& node) { return node.second != times.at(node.first); }) == 1);
 }
 
+TEST_CASE("slow: a rehearsal raises every risk of the reload, or says that it skips that change") {
+  struct Change {
+    std::string from;
+    std::string to;
+    std::string skipped = {};  // what the rehearsal says instead of raising the risk
+  };
+
+  auto options = options_for(Release::real("newest"), R"(accounts {
+    APP { jetstream: enabled, users: [ { user: app, password: first-word } ], exports: [ { stream: news } ] }
+    LOG { users: [ { user: log, password: log-word } ], imports: [ { stream: { account: APP, subject: news } } ] }
+  }
+)");
+  options.jetstream = true;
+  const Servers servers{options};
+  const auto& testbed = servers.testbed;
+  testbed.up();
+  const auto client = servers.connect("app:first-word", "A");
+  REQUIRE(client->subscribe("news", "", [](const auto&) {}));
+  for (const auto& [subject, data] :
+       {std::pair("$JS.API.STREAM.CREATE.ORDERS", R"({"name":"ORDERS"})"), {"ORDERS", "1"}})
+    support::eventually(subject, [&, &subject = subject, &data = data] {
+      const auto response = client->request(subject, data, std::chrono::seconds(2));
+      return response && response->data.find("error") == std::string::npos;
+    });
+  const std::string snapshot = testbed.path("cluster.json");
+  check_succeeded(testbed.natsctl({"discover", testbed.before(), "--snapshot", snapshot}));
+  CHECK(base::read_or_empty(snapshot).find("-word") == std::string::npos);
+
+  for (const auto& change :
+       std::vector<Change>{{"user: app", "user: ap"},
+                           {"APP", "SHOP"},
+                           {"first-word", "first-word, permissions: { sub: '_INBOX.>' }"},
+                           {"first-word", "first-word, permissions: { pub: other }"},
+                           {"jetstream: enabled, users", "users"},
+                           {"subject: news }", "subject: news }, prefix: old"},
+                           {"", "max_payload: 1KB"},
+                           {"", "max_paylod: 2MB"},
+                           {"first-word", "second-word", "secrets"},
+                           {"jetstream {", "jetstream { key: a-word,", ""},
+                           {"/jetstream/", "/other/", "paths"},
+                           {"user: log", "user: unused"}}) {
+    CAPTURE(change.to);
+    servers.edit("new/", change.from, change.to);
+    const auto reload = servers.reload({"--config", servers.new_configs(), "--dry-run"});
+    const auto rehearsal = testbed.natsctl({"rehearse",
+                                            testbed.before(),
+                                            "--snapshot",
+                                            snapshot,
+                                            "--config",
+                                            servers.new_configs(),
+                                            "--from-binary",
+                                            options.from.binary});
+    CAPTURE(reload.text);
+    CAPTURE(rehearsal.text);
+    if (change.skipped.empty()) {
+      CHECK(support::problem_ids(rehearsal.text) == support::problem_ids(reload.text));
+      CHECK(rehearsal.exit_code == reload.exit_code);
+    } else {
+      CHECK(reload.exit_code == run::kRefused);
+      CHECK(rehearsal.text.find(change.skipped, rehearsal.text.find("not exercised:")) !=
+            std::string::npos);
+    }
+  }
+}
+
 TEST_CASE("slow: a leaf node that would be locked out is reported") {
   for (const auto* release : {"2.9", "2.10", "newest"}) {
     CAPTURE(release);
