@@ -438,7 +438,7 @@ std::string overview_of_reload(const plan::Plan& plan,
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          row("undo",
-             source.empty() ? "none; use --edit or --config to have natsctl back up the old files"
+             source.empty()        ? "restore the previous config yourself, and reload again"
              : source.path.empty() ? ""
                                    : "natsctl rollback",
              terminal);

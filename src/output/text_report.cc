@@ -69,11 +69,11 @@ std::string step_rows(const RunResult& result, int width) {
 }
 
 std::string report_footer(const run::RunState& state, int width) {
-  std::string text;
+  // The steps have pushed the header off the screen.
+  auto text = "\n" + wrap("Result: " + describe_result(state), width);
   if (!state.succeeded()) text += wrap(run::describe_servers(state), width);
   if (state.has_temp_node() && state.reason) text += "The temporary node is still running.\n";
-  text += follow_ups_text(state, width) + recovery_options_text(state, {.width = width});
-  return text.empty() ? text : "\n" + text;
+  return text + follow_ups_text(state, width) + recovery_options_text(state, {.width = width});
 }
 
 }  // namespace
