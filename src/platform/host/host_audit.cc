@@ -25,6 +25,9 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
   if (!findings::with_id(found, kSupervised.id).empty()) return found;
   // Start a dummy process with the server's context, and report the attributes that cannot be set.
   auto running_context = TRY(context_of(id));
+  has_capabilities_ =
+      running_context.attribute("user") != "0" &&
+      running_context.attribute("capabilities").find_first_not_of('0') != std::string::npos;
   if (!node_.executor.start.empty()) running_context = TRY(start_command_context(running_context));
   const auto script = start_script(
       running_context, {"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::tried);
@@ -97,11 +100,9 @@ std::vector<std::string> HostExecutor::describe_change(const plan::Release& rele
   if (node_.executor.service.empty()) {
     // The placeholder makes the text identical for all nodes, so that it can be merged.
     const auto directory = dir_.filename() == node_.name ? dir_.parent_path() / "{node}" : dir_;
-    const auto server = context();
-    const bool has_capabilities = server && server->attribute("user") != "0" &&
-        server->attribute("capabilities").find_first_not_of('0') != std::string::npos;
-    return {fmt::format("update your start scripts to run {}{}", (directory / "current/nats-server").string(),
-                        has_capabilities ? ", and repeat any `setcap` for that file" : "")};
+    return {fmt::format("update your start scripts to run {}{}",
+                        (directory / "current/nats-server").string(),
+                        has_capabilities_ ? ", and repeat any `setcap` for that file" : "")};
   }
   const auto program = unit_binary(release.version);
   if (!program || program->path.empty()) return {};  // reported by the audit

@@ -147,7 +147,8 @@ class HostExecutor final : public Executor {
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
   ServerContext recorded_context_;                   // context of recorded_process_
   std::optional<base::ProcessId> seen_process_;      // process found by the last facts() call
-  std::string staged_digest_;                        // checksum of the most recently staged binary
+  bool has_capabilities_ = false;    // the last audit found them on a server that is not root
+  std::string staged_digest_;        // checksum of the most recently staged binary
   std::string staged_stamp_;         // file stamp of the staged binary, if this object uploaded it
   std::string staged_version_;       // version of the staged binary; cleared by activate()
   bool has_partial_upload_ = false;  // as of the last facts() call
