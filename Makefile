@@ -1,13 +1,20 @@
 # Entry points for developers; `make help` lists them. CMake (CMakePresets.json) does the work.
-.PHONY: all help demo test test-system test-lab test-containers test-kubernetes test-long sanitize bench dist image generate lint format clean
+.PHONY: all help install demo test test-system test-lab test-containers test-kubernetes test-long sanitize bench dist image generate lint format clean
 
+PREFIX = $(HOME)/.local
 BUILD = cmake --build --preset dev --target natsctl brokers
 CTEST = ctest --preset dev --no-tests=error $(if $(ONLY),-R '$(ONLY)') $(if $(JUNIT),--output-junit '$(JUNIT)')
 # Three tests run per processor, since they often wait for servers.
 PARALLEL = -j $$((3 * $$(nproc)))
 
 all: build-release/build.ninja ## Build optimized natsctl and nats-broker, in build-release/
+	@[ -x build-release/natsctl ] || echo "Building natsctl, which takes about $$((30 / $$(nproc) + 1)) min on $$(nproc) cores."
 	@cmake --build --preset release --target brokers installed_files
+
+install: all ## Install natsctl into ~/.local, or into PREFIX
+	@cmake --install build-release --component natsctl --prefix '$(PREFIX)' >/dev/null
+	@echo 'Installed $(PREFIX)/bin/natsctl, with its man pages and completions.'
+	@case ":$$PATH:" in *':$(PREFIX)/bin:'*) ;; *) echo 'Add it to your PATH: export PATH="$(PREFIX)/bin:$$PATH"' ;; esac
 
 help: ## List the targets
 	@awk -F ':.* ## ' '/^[a-z-]+:/ && NF == 2 { printf "  %-16s %s\n", $$1, $$2 }' Makefile

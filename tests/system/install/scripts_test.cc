@@ -85,11 +85,26 @@ TEST_SUITE("install: scripts") {
     CHECK(std::filesystem::exists(dir / "servers/2.15.1/nats-server"));
   }
 
-  TEST_CASE_FIXTURE(ScriptFixture, "only the nats-server from Debian testing is optional") {
+  TEST_CASE_FIXTURE(ScriptFixture,
+                    "only the nats-server from Debian testing is optional, unless it is named") {
     const std::string get = R"(export DEBIAN_MIRROR= NATS_SERVERS=servers
         NATSCTL_RELEASE_MIRROR=file://$PWD "$PROJECT/tests/support/get-nats-servers" )";
-    CHECK_FALSE(succeeds(get + "2.10"));
-    CHECK(succeeds(get + "2.15"));
+    CHECK_FALSE(succeeds(get));
+    CHECK(succeeds(
+        "mkdir -p servers/{2.9.10,2.10.27}; touch servers/{2.9.10,2.10.27}/nats-server; " + get));
     CHECK_MESSAGE(has("are skipped"), output);
+    for (const auto* series : {"2.12", "2.15", "2.99"})
+      CHECK_FALSE_MESSAGE(succeeds(get + series), output);
+  }
+
+  TEST_CASE_FIXTURE(ScriptFixture, "the weekly check fails for a series that the catalog lacks") {
+    const std::string check = R"("$PROJECT/.ci/check-catalog" .)";
+    CHECK_MESSAGE(succeeds(R"(git init -q .
+        git -c user.name=n -c user.email=n@example.org commit -q --allow-empty -m empty
+        for tag in v1.4.1 v2.8.4 v2.9.0 v2.15.9 v2.99.0-RC.1; do git tag $tag; done; )" +
+                           check),
+                  output);
+    CHECK_FALSE(succeeds("git tag v2.99.0; " + check));
+    CHECK_MESSAGE(has("lacks nats-server 2.99."), output);
   }
 }
