@@ -1,4 +1,4 @@
-# The suites that are too slow for every change.
+# The suites that are too slow for every change, and a check for new nats-server releases.
 name: Long suites
 on:
   schedule:
@@ -25,7 +25,17 @@ jobs:
       - name: Install Git and make
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git make
+          apt-get install -y --no-install-recommends ca-certificates curl git make
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
+        with: { persist-credentials: false }
+      - name: Download every series of nats-server, so that no suite skips one
+        run: tests/support/get-nats-servers 2.9 2.10 2.11 2.12 2.14 2.15
       - run: make test-long SUITE=${{ matrix.suite }} ${{ matrix.variables }}
+  catalog:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
+        with: { persist-credentials: false }
+      - run: .ci/check-catalog

@@ -1,5 +1,5 @@
-# Builds and tests the files of a release. For a tag, it attaches them to a draft release, and publishes the image and the chart.
-# See docs/building.md.
+# Builds and tests the files of a release. For a tag, it attests them and attaches them to a draft release. No file or image is
+# public until a maintainer publishes that release, which starts publish.yml. See docs/building.md.
 name: Release
 on:
   push:
@@ -22,7 +22,8 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git make
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
+        with: { persist-credentials: false }
       - name: Check that the tag names the version
         if: github.ref_type == 'tag'
         run: grep -F "project(natsctl VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
@@ -31,46 +32,25 @@ jobs:
       - run: >-
           make test-long SUITE=dist CHECKS='checksums empty-root debian-12 debian-13 names-and-certificates arm64 lintian
           deb-on-debian-12 deb-on-debian-13 rpm shells plain-build reproducible'
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f  # v7.0.0
         with: { name: dist, path: dist/, if-no-files-found: error }
 
-  publish:
+  # A separate job, so that nothing in the build can sign or write to the repository.
+  draft:
     if: github.ref_type == 'tag'
     needs: build
     runs-on: ubuntu-24.04
     permissions:
+      attestations: write
       contents: write
+      id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c  # v8.0.1
         with: { name: dist, path: dist }
+      - uses: actions/attest@59d89421af93a897026c735860bf21b6eb4f7b26  # v4.1.0
+        with: { subject-path: dist/* }
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --title "natsctl ${GITHUB_REF_NAME#v}" --generate-notes
-
-  publish-image-and-chart:
-    if: github.ref_type == 'tag'
-    needs: build
-    runs-on: ubuntu-24.04
-    permissions:
-      contents: read
-      packages: write
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
-        with: { name: dist, path: dist }
-      - name: Push both to the registry
-        env:
-          REGISTRY: ${{ vars.REGISTRY }}
-          TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
-        run: |
-          version=${GITHUB_REF_NAME#v} image=${REGISTRY:?set the repository variable REGISTRY}/${GITHUB_REPOSITORY,,}
-          podman login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          podman manifest create natsctl
-          for archive in dist/*-image-*.tar; do podman manifest add natsctl "oci-archive:$archive"; done
-          podman manifest push --all natsctl "docker://$image:$version"
-          sed -i "s|repository: \"\"|repository: $image|" packaging/chart/values.yaml
-          helm package packaging/chart --version "$version" --app-version "$version"
-          helm registry login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          helm push "natsctl-$version.tgz" "oci://${image%/*}/charts"

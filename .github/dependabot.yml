@@ -1,0 +1,6 @@
+# The workflows pin their actions by commit, so they get no fixes by themselves.
+version: 2
+updates:
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: { interval: monthly }
