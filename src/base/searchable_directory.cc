@@ -10,7 +10,8 @@ Result<void> create_searchable_directory(const fs::path& directory) {
   if (directory.empty() || fs::is_directory(directory, failure)) return {};
   if (directory.has_relative_path()) TRY(create_searchable_directory(directory.parent_path()));
   TRY(base::create_directory(directory));
-  fs::permissions(directory, fs::perms::group_exec | fs::perms::others_exec, fs::perm_options::add, failure);
+  fs::permissions(
+      directory, fs::perms::group_exec | fs::perms::others_exec, fs::perm_options::add, failure);
   return {};
 }
 

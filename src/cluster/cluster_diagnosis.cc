@@ -96,7 +96,7 @@ int count_pool_connections(const Sample& from, const Sample& to) {
 // reconnect all of them. Source: nats-server PR 7971.
 void diagnose_route_pools(Diagnoses& all, const Servers& cluster) {
   for (auto one = cluster.begin(); one != cluster.end(); ++one) {
-    for (const auto* other : std::ranges::subrange(one + 1, cluster.end())) {
+    for (const auto* other : Servers(one + 1, cluster.end())) {
       const auto [fewest, most] = std::minmax(
           {count_pool_connections(**one, *other), count_pool_connections(*other, **one)});
       const auto expected = expected_pool_size(*(*one)->varz, *other->varz);

@@ -3,12 +3,12 @@
 
 #include "actions/action_table.h"
 #include "actions/clients/reconnects.h"
-#include "base/searchable_directory.h"
 #include "base/build_info.h"
 #include "base/digest.h"
 #include "base/environment.h"
 #include "base/host_name.h"
 #include "base/log.h"
+#include "base/searchable_directory.h"
 #include "base/text.h"
 #include "base/user_name.h"
 #include "base/wait.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_store.h"
 
-#include "base/searchable_directory.h"
 #include "base/environment.h"
+#include "base/searchable_directory.h"
 #include "base/text.h"
 #include "run/control_request.h"
 
