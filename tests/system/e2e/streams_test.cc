@@ -161,6 +161,7 @@ struct Shop {
   }
 
   void make_leader(const std::string& stream, const std::string& node) {
+    const support::Setup setup;  // a restarted 2.10 server sometimes does not rejoin the group
     support::eventually(node + " leads", [&] {
       const auto leader = client->leader(stream);
       if (!leader.empty() && leader != node) client->api("STREAM.LEADER.STEPDOWN." + stream);
