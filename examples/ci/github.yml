@@ -1,4 +1,4 @@
-# .github/workflows/nats-upgrade.yml: rehearses the upgrade in nats/plan.yaml whenever a file under nats/ changes.
+# .github/workflows/nats-upgrade.yml: rehearses the configs in nats/conf and the upgrade in nats/plan.yaml whenever a file under nats/ changes.
 name: NATS upgrade
 on:
   pull_request:
@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v4
       - name: Rehearse the upgrade
         # Writes the result to the job summary ($GITHUB_STEP_SUMMARY).
-        run: natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --junit rehearsal.xml
+        run: natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --config nats/conf --junit rehearsal.xml
       - uses: actions/upload-artifact@v4
         if: always()
         with: { name: rehearsal, path: rehearsal.xml }

@@ -1,4 +1,4 @@
-# .gitlab-ci.yml: rehearses the upgrade in nats/plan.yaml whenever a file under nats/ changes.
+# .gitlab-ci.yml: rehearses the configs in nats/conf and the upgrade in nats/plan.yaml whenever a file under nats/ changes.
 rehearse:
   image:
     name: registry.example.com/natsctl:0.1.0  # built with `make image` and pushed to your registry
@@ -7,7 +7,7 @@ rehearse:
   rules:
     - changes: [nats/**/*]
   script:
-    - natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --junit rehearsal.xml
+    - natsctl rehearse nats/plan.yaml --snapshot nats/cluster.json --config nats/conf --junit rehearsal.xml
   artifacts:
     when: always
     reports: { junit: rehearsal.xml }

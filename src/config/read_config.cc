@@ -278,16 +278,18 @@ base::Result<ServerConfig> read_offline_config(const plan::Node& node,
                                                const ServerConfig& recorded) {
   constexpr const char* kVariable = "natsctl-variable";
   const auto files = TRY(read_supplied_files(node, path));
+  std::optional<base::Error> missing;  // the parser reports it in the server's words
   const auto read = [&](const plan::fs::path& file) -> base::Result<std::string> {
     const auto supplied = files.find((node.config.parent_path() / file).lexically_normal());
     if (supplied != files.end()) return supplied->second.text;
-    return base::Error(base::ErrorCode::not_found,
-                       file.string() +
-                           " is missing; with a snapshot, pass a directory that has "
-                           "the config and all its includes");
+    return missing.emplace(base::ErrorCode::not_found,
+                           file.lexically_proximate(node.config.parent_path()).string() +
+                               " is missing; with a snapshot, pass the directory that has "
+                               "the config and all its includes");
   };
   const auto variable = [&](const std::string&) { return std::optional<std::string>(kVariable); };
   auto tree = nats::parse_config(TRY(read(node.config)), node.config, variable, read);
+  if (!tree && missing) return *missing;
   if (!tree) return base::Error(tree.error().code, explain_config_error(tree.error().what));
 
   ServerConfig config(*std::move(tree), node.args);

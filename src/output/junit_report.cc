@@ -121,12 +121,13 @@ std::string junit_report(const std::vector<run::Event>& events,
                   skipped,
                   base::to_seconds(result.took));
 
+  const auto started = events.empty() ? base::wall_now() : result.state.started;
   std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
                       counts,
                       escaped(suite),
                       counts,
-                      base::format_time(result.state.started).substr(0, 19));
+                      base::format_time(started).substr(0, 19));
   for (const auto& step : result.steps)
     text += step_case(step, suite);
   text += traffic_case(result, suite);

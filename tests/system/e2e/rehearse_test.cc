@@ -395,6 +395,10 @@ TEST_SUITE("e2e: rehearse") {
       std::filesystem::create_directories(*kept / "tmp");
       for (const auto* file : {"plan.yaml", "cluster.json"})
         std::filesystem::copy(testbed.path(file), *kept / "nats" / file);
+      std::filesystem::create_directories(*kept / "nats/conf");
+      for (const auto& file : std::filesystem::directory_iterator(testbed.path(""))) {
+        if (file.path().extension() == ".conf") std::filesystem::copy(file, *kept / "nats/conf");
+      }
       return kept;
     }();  // the cluster is gone now
 

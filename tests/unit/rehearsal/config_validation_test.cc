@@ -107,5 +107,8 @@ TEST_SUITE("rehearsal: config validation") {
     CHECK(config->client_auth()->passwords.at("a") == config::kRemovedSecret);
     CHECK_FALSE(read("max_payload: $LIMIT"));
     CHECK_FALSE(read("include ../../etc/hostname"));
+    const auto incomplete = read("include accounts.conf");
+    REQUIRE_FALSE(incomplete);
+    CHECK(incomplete.error().what.starts_with("accounts.conf is missing; with a snapshot, pass"));
   }
 }
