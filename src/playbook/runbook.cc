@@ -80,9 +80,19 @@ std::string describe_duration(const RunbookInput& input) {
                     format_estimate(input.plan.policy.drain.duration));
 }
 
+bool starts_temp_node(const RunbookInput& input) {
+  return std::ranges::any_of(input.preview.steps.list, [&](const Step& step) {
+    return step.type().adds_temp_node() && (input.needs_access || !is_access_only(step));
+  });
+}
+
 std::string list_impact(const RunbookInput& input) {
   auto lines = input.impact;
   const auto& steps = input.preview.steps.list;
+  if (starts_temp_node(input))
+    lines.push_back(fmt::format("A temporary server joins the cluster from {}{}.",
+                                input.plan.temp_node->node.route.text(),
+                                input.needs_access ? ", with access to every account" : ""));
   if (std::ranges::any_of(steps, [](const Step& step) { return step.type().stops_server(); }))
     lines.insert(lines.begin(),
                  "Every client is disconnected at least once and must reconnect automatically.");
@@ -165,7 +175,7 @@ std::string first_page(const RunbookInput& input) {
 
 constexpr std::string_view kSetup = R"sh(## Set up a shell
 
-Run all commands in a single bash session on this host. You need {programs}.{system}
+Run all commands in a single bash session on your own machine, which the steps call "this host". You need {programs}.{system}
 Commands for other hosts begin with `ssh`. Stop if any step reports an error.
 Paste this block first. The table holds the per-server values, and `use NAME` selects a server.
 
@@ -508,13 +518,10 @@ class Procedure {
   // Each server must have a route to every other member, not counting the temporary node.
   std::string health_check(const plan::Node& node) const {
     const auto& plan = input_.plan;
-    const auto& steps = input_.preview.steps.list;
-    const bool has_temp_node = std::ranges::any_of(steps, [&](const Step& step) {
-      return step.type().adds_temp_node() && (input_.needs_access || !is_access_only(step));
-    });
-    const auto members = has_temp_node ? fmt::format(" | select(.remote_name != {})",
-                                                     base::Json(plan.temp_node->node.name).dump())
-                                       : "";
+    const auto members = starts_temp_node(input_)
+                             ? fmt::format(" | select(.remote_name != {})",
+                                           base::Json(plan.temp_node->node.name).dump())
+                             : "";
     const auto mesh = fmt::format("[.routes[]?{} | .remote_id] | unique | length >= {}",
                                   members,
                                   plan.nodes_of_cluster(plan.cluster_of(node.name)).size() - 1);

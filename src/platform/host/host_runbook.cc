@@ -153,9 +153,10 @@ class HostRunbook final : public Runbook {
   std::string start_command() const {
     const auto& dir = spec().dir;
     const auto binary = (dir / "current/nats-server").string();
-    // A unit that has crashed repeatedly may have hit its start limit.
+    // A unit that has crashed repeatedly may have hit its start limit. Resetting fails if the unit
+    // is not enabled, because systemd has then unloaded it.
     if (has_unit())
-      return as_admin(systemctl() + " reset-failed " + spec().service) + "; " +
+      return as_admin(systemctl() + " reset-failed " + spec().service) + " 2>/dev/null; " +
              as_admin(systemctl() + " start " + spec().service);
     if (!spec().start.empty())
       return fmt::format(
