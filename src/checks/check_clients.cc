@@ -29,7 +29,10 @@ const findings::Kind kSingleUrlClients(
      .explanation =
          "A client reconnects using its configured URLs and the URLs its server advertises. Some "
          "libraries and settings ignore advertised servers, and MQTT does not support them. "
-         "Servers cannot see which URLs a client was configured with."});
+         "Servers cannot see which URLs a client was configured with.\n\nA server also advertises "
+         "nothing if it cannot list its network interfaces, as under the hardened systemd unit of "
+         "nats-server. natsctl then leaves its clients to lame duck mode, and scales R1 and R2 "
+         "streams."});
 
 const findings::Kind kUnreachableAdvertisedAddress(
     {.id = "unreachable-advertised-address",
@@ -65,12 +68,12 @@ void check_single_url_clients(findings::Findings& found,
     if (platform::traits_of(plan.find(node)->executor).is_behind_service) continue;
     if (base::contains(not_advertising, node)) {
       if (connections.empty()) continue;
-      found.push_back(
-          kSingleUrlClients.at(node,
-                               "The server does not advertise other servers to these clients: " +
-                                   clients::describe_applications(connections) + ".",
-                               "Give the clients at least two server URLs, or remove "
-                               "cluster.no_advertise if it is set."));
+      found.push_back(kSingleUrlClients.at(
+          node,
+          "The server does not advertise other servers to these clients: " +
+              clients::describe_applications(connections) + ".",
+          "Give the clients at least two server URLs, or let the server advertise: remove "
+          "cluster.no_advertise, or add AF_NETLINK to its unit's RestrictAddressFamilies."));
     } else {
       std::ranges::copy_if(connections, std::back_inserter(ignoring), [](const auto& client) {
         return !cluster::follows_gossip(client);

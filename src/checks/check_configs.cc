@@ -367,8 +367,10 @@ findings::Findings check_jetstream_toggle(const Input& input) {
 findings::Findings check_new_files(const Input& input) {
   auto found = check_running_nodes(input, check_writable);
   for (const auto& file : find_unused_files(input))
-    found.push_back(kFileNotUsed.at(
-        file, "No server's config uses this file.", "Fix the file name, or remove the file."));
+    found.push_back(kFileNotUsed.at(file,
+                                    "No server's config uses this file.",
+                                    "Fix the file name, or remove the file. For a directory per "
+                                    "server, pass --config 'DIR/{node}'."));
   return found;
 }
 
