@@ -2,6 +2,7 @@
 #include "platform/kubernetes/kubernetes_discovery.h"
 
 #include "base/contains.h"
+#include "base/first_few.h"
 #include "net/reachability.h"
 #include "plan/image_reference.h"
 #include "platform/kubernetes/kubectl.h"
@@ -95,6 +96,18 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
           .listens = pod.running ? listens : std::vector<plan::Address>()};
 }
 
+// A StatefulSet is often named differently from its Helm release, or is in another namespace.
+Error suggest_stateful_sets(Kubectl& kubectl, Error error) {
+  const auto all = kubectl.list("statefulset");
+  if (!all) return error;
+  std::vector<std::string> names;
+  for (const auto& set : all->items())
+    names.push_back(set["metadata"]["name"].text());
+  error.what += names.empty() ? "; the namespace has none, so check --namespace"
+                              : "; the namespace has " + base::first_few(names, 5);
+  return error;
+}
+
 }  // namespace
 
 Result<std::vector<Candidate>> find_pods(const Search& search) {
@@ -110,7 +123,10 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
                : explain_denial(kubectl, first, found.error());
   };
 
-  const auto object = TRY(get("statefulset", stateful_set));
+  const auto named = get("statefulset", stateful_set);
+  if (!named && named.error().code == ErrorCode::not_found)
+    return suggest_stateful_sets(kubectl, named.error());
+  const auto object = TRY(named);
   const auto name = search.containers.empty() ? server_container(object["spec"]["template"]["spec"])
                                               : search.containers.front();
   const auto set = read_stateful_set(object, name);

@@ -735,6 +735,15 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK_FALSE(removal.has_begun);
   }
 
+  TEST_CASE("a StatefulSet that does not exist is reported with those that do") {
+    Pods host;
+    host.start_foreign();
+    const auto found =
+        platform::find_candidates({.stateful_set = "messaging", .kubernetes = host.node.executor});
+    REQUIRE_FALSE(found);
+    CHECK(found.error().what.ends_with("the namespace has nats"));
+  }
+
   TEST_CASE("all missing permissions are one finding") {
     Pods host;
     host.start_foreign();
