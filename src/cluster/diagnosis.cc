@@ -315,12 +315,17 @@ bool is_leaderless(const RaftGroupView& group) {
                              [](const auto& replica) { return replica.reported_leader().empty(); });
 }
 
+bool is_offline(const Snapshot& now, const Diagnosis& diagnosis) {
+  if (diagnosis.health != Health::not_responding) return diagnosis.is_out_of_service();
+  const auto follower = find_follower(now, diagnosis.node);
+  return follower && follower->is_silent();
+}
+
 std::vector<std::string> find_symptoms(const Snapshot& now,
                                        const Diagnosis& fault,
                                        const Baseline& before) {
   constexpr std::size_t kMaxNames = 2;
-  // A server that does not respond to natsctl may still lead its groups.
-  if (!fault.is_out_of_service()) return {};
+  if (!is_offline(now, fault)) return {};
 
   auto others = now;
   others.nodes.erase(fault.node);

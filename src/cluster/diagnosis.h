@@ -116,6 +116,10 @@ RemedyCommand reload_command();
 // natsctl is not leaderless.
 bool is_leaderless(const RaftGroupView& group);
 
+// Returns whether the server's streams are known to be without it. A server that does not respond to
+// natsctl may still serve clients, unless the meta leader has lost contact with it too.
+bool is_offline(const Snapshot& now, const Diagnosis& diagnosis);
+
 // Returns the effects of a fault that the other servers report, such as "stream APP/ORDERS has no
 // leader". They need no remedy of their own. Lists only the first few. `before` reveals the R1 streams of
 // the faulty server, which nobody reports now.

@@ -80,6 +80,14 @@ std::set<std::string> find_indispensable_nodes(const RaftGroups& groups) {
   return nodes;
 }
 
+std::set<std::string> find_stream_leaders(const RaftGroups& groups) {
+  std::set<std::string> nodes;
+  for (const auto& [key, group] : groups) {
+    if (group.consumer.empty() && group.leader() != nullptr) nodes.insert(group.leader()->node);
+  }
+  return nodes;
+}
+
 struct Evidence {
   Stall::Cause cause;
   std::string clause;
@@ -170,32 +178,36 @@ void FlowWatch::update_outages(const Snapshot& now) {
   outages_.is_ongoing = false;
   for (const auto& [node, sample] : now.nodes) {
     const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
+    const bool is_down = !is_healthy && is_offline(now, diagnose(now, node));
     // The server may have got its stream only after its last healthy sample.
-    if (!is_healthy && (indispensable_.contains(node) || has_missing_stream(node)) &&
-        diagnose(now, node).is_out_of_service()) {
+    if (is_down && (indispensable_.contains(node) || has_missing_stream(node))) {
       const auto [at, is_first] = last_healthy_.try_emplace(
-          node, HealthySample{{}, sample.taken, true, outages_.unobserved});
+          node, HealthySample{{}, sample.taken, true, false, outages_.unobserved});
       at->second.is_indispensable = true;
       outages_.began_earlier |= is_first;
     }
-    if (const auto at = last_healthy_.find(node);
-        at != last_healthy_.end() && at->second.is_indispensable) {
+    if (const auto at = last_healthy_.find(node); at != last_healthy_.end()) {
       auto& last = at->second;
       const auto gap = sample.taken - last.taken - (outages_.unobserved - last.unobserved);
-      const bool is_offline = !is_healthy && diagnose(now, node).is_out_of_service();
-      outages_.is_ongoing |= is_offline;
-      if (is_offline || (is_healthy && last.server_id != sample.varz->server_id))
-        outages_.longest = std::max<base::nanoseconds>(outages_.longest, gap);
       last.has_been_silent |= !sample.varz;
-      if (last.has_been_silent && is_healthy && last.server_id == sample.varz->server_id &&
-          gap > std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_silence)) {
+      last.has_been_offline |= is_down || (sample.varz && last.server_id != sample.varz->server_id);
+      if (last.is_indispensable && last.has_been_offline) {
+        outages_.is_ongoing |= is_down;
+        if (is_down || is_healthy)
+          outages_.longest = std::max<base::nanoseconds>(outages_.longest, gap);
+      } else if ((last.is_indispensable || last.leads_stream) && last.has_been_silent &&
+                 is_healthy && last.server_id == sample.varz->server_id &&
+                 gap > std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_silence)) {
         outages_.longest_silence = gap;
         outages_.silent_server = node;
       }
     }
     if (is_healthy)
-      last_healthy_[node] = {
-          sample.varz->server_id, sample.taken, indispensable_.contains(node), outages_.unobserved};
+      last_healthy_[node] = {sample.varz->server_id,
+                             sample.taken,
+                             indispensable_.contains(node),
+                             leaders_.contains(node),
+                             outages_.unobserved};
   }
 }
 
@@ -309,6 +321,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   const auto groups = shared_raft_groups(now);
   if (std::exchange(groups_, groups) != groups) {
     indispensable_ = find_indispensable_nodes(*groups);
+    leaders_ = find_stream_leaders(*groups);
     for (auto& [key, flow] : flows_)
       flow.is_reported = false;
     for (const auto& [key, group] : *groups) {

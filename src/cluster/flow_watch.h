@@ -122,9 +122,11 @@ class FlowWatch {
   struct HealthySample {
     std::string server_id;
     base::Time taken{};
-    bool is_indispensable = false;   // a group has no quorum without the server
+    bool is_indispensable = false;  // a group has no quorum without the server
+    bool leads_stream = false;
     base::nanoseconds unobserved{};  // up to then
     bool has_been_silent = false;    // since then
+    bool has_been_offline = false;   // likewise
   };
 
   void update_unobserved(const Snapshot& now, base::Time time);
@@ -144,6 +146,7 @@ class FlowWatch {
   std::set<std::string> in_doubt_;
   ConsumerDelays delays_;
   std::set<std::string> indispensable_;                // nodes, according to groups_
+  std::set<std::string> leaders_;                      // of streams, likewise
   std::map<std::string, std::string> hosts_before_;    // of the streams with one replica, by key
   std::map<std::string, HealthySample> last_healthy_;  // by node
   Outages outages_;

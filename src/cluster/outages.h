@@ -19,8 +19,8 @@ struct Outages {
   base::nanoseconds longest_leaderless{};
   std::string leaderless_stream = {};
   base::nanoseconds unobserved{};  // total time in which no server responded to natsctl
-  // The longest time for which only a server with R1 or R2 streams did not respond, and then
-  // continued. It may have been frozen, or merely out of natsctl's reach.
+  // The longest time for which only a stream leader, or a server with R1 or R2 streams, did not
+  // respond, and then continued. It may have been frozen, or merely out of natsctl's reach.
   base::nanoseconds longest_silence{};
   std::string silent_server = {};
 

@@ -148,8 +148,11 @@ Lines describe_faults(const RunState& state, const ImpactEvidence& evidence) {
   return lines;
 }
 
-Lines describe_slow_start(const ImpactEvidence& evidence) {
+Lines describe_slow_start(const RunState& state, const ImpactEvidence& evidence) {
   Lines lines = {"natsctl left the server running, because it may only be slow. Check its log."};
+  const auto slow = cluster::diagnose(evidence.now, state.node_in_progress());
+  for (const auto& symptom : find_symptoms(evidence.now, slow, state.before))
+    lines.back() += "\n  " + symptom;
   const auto stall =
       std::ranges::find(evidence.stalls, cluster::Stall::Cause::no_leader, &cluster::Stall::cause);
   if (stall != evidence.stalls.end())
@@ -254,11 +257,11 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
                   [&](const auto& fault) { return fault.node == state.node_in_progress(); });
   auto lines = describe_faults(state, others);
   for (auto& line :
-       is_slow ? describe_slow_start(evidence) : describe_other_impact(state, evidence))
+       is_slow ? describe_slow_start(state, evidence) : describe_other_impact(state, evidence))
     lines.push_back(std::move(line));
   if (const auto& outages = evidence.outages; !outages.silent_server.empty())
     lines.push_back(fmt::format(
-        "{} did not respond for up to {}, so its R1 and R2 streams may have been offline.",
+        "{} did not respond for up to {}, so its streams may have been offline.",
         outages.silent_server,
         base::format_duration(std::chrono::ceil<std::chrono::seconds>(outages.longest_silence))));
   if (evidence.reason == Reason::step_failed && state.failed && !keeps_release(state.steps) &&

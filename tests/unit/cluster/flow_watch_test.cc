@@ -21,6 +21,7 @@ struct Flowing {
     one.num_waiting = one.num_pending = 1;
   };
   std::vector<std::string> news;
+  std::string lost_by_meta_leader;
   bool publishes = true;
   bool delivers = true;
   bool is_kept_only_by_a = false;
@@ -38,6 +39,8 @@ struct Flowing {
       if (publishes) stream().messages = ++stream().last;
       if (delivers) consumer().ack_floor = ++consumer().delivered;
       jetstream.show(servers, [&](const std::string& node, nats::Jsz& jsz) {
+        if (node == jetstream.meta_leader && !lost_by_meta_leader.empty())
+          support::meta_peer(jsz, lost_by_meta_leader).active = 15s;
         for (auto& detail : jsz.account_details[0].stream_detail) {
           if (is_kept_only_by_a && node != "A")
             detail.state = {.first_seq = stream().last + 1, .last_seq = stream().last};
@@ -119,6 +122,33 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.outages().silent_server == "A");
     CHECK(watch.outages().longest_silence == 21s);
     CHECK(watch.outages().longest == 0s);
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "a silent leader of a replicated stream is reported") {
+    servers.change("A", [](auto& server) { server.hangs = true; });
+    pass(6);
+    servers.change("A", [](auto& server) { server.hangs = false; });
+    pass(1);
+    CHECK(watch.outages().silent_server == "A");
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "a silent server is offline once the meta leader has lost it too") {
+    stream().replicas = 1;
+    stream().copies = {stream().leader = "B"};
+    pass(2);
+    servers.change("B", [](auto& server) { server.hangs = true; });
+    pass(15);
+    CHECK(watch.outages().longest == 0s);
+    lost_by_meta_leader = "B";
+    pass(5);
+    CHECK(watch.outages().is_ongoing);
+    CHECK(watch.outages().longest == 20s);
+
+    lost_by_meta_leader.clear();
+    servers.change("B", [](auto& server) { server.hangs = false; });
+    pass(1);
+    CHECK(watch.outages().longest == 21s);
+    CHECK(watch.outages().silent_server.empty());
   }
 
   TEST_CASE_FIXTURE(Flowing, "a stream without a leader is an outage only beyond an election") {

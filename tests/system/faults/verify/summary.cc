@@ -82,6 +82,7 @@ Summary read_summary(std::string_view output) {
   const auto text = base::join(lines, "\n");
   summary.offline_for = duration_after(text, "offline for up to ");
   summary.leaderless_for = duration_after(text, "had no leader for at least ");
+  summary.silent_for = duration_after(text, "did not respond for up to ");
   summary.unobserved_for = duration_after(text, "could not see the cluster for ");
   for (const auto* refusal :
        {"was not reverted", "was not rolled back", "was not recovered", "cannot be reached"})

@@ -19,6 +19,7 @@ struct Summary {
 
   std::optional<base::nanoseconds> offline_for;     // an upper bound
   std::optional<base::nanoseconds> leaderless_for;  // a lower bound
+  std::optional<base::nanoseconds> silent_for;      // a server whose streams may have been offline
   std::optional<base::nanoseconds> unobserved_for;
 
   bool refuses_recovery = false;  // says that a server was not reverted or rolled back

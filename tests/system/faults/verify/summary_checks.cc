@@ -85,6 +85,7 @@ void check_offline_streams(const Evidence& evidence,
 base::nanoseconds longest_reported(const Summary& summary) {
   auto longest = summary.unobserved_for ? base::nanoseconds(kReconnectTime) : base::nanoseconds();
   if (summary.offline_for) longest = *summary.offline_for + kReconnectTime;
+  if (summary.silent_for) longest = std::max(longest, *summary.silent_for + kReconnectTime);
   if (summary.leaderless_for) longest = std::max(longest, *summary.leaderless_for + kElectionTime);
   return longest + summary.unobserved_for.value_or(base::nanoseconds());
 }
