@@ -411,7 +411,9 @@ void add_lost_clients(ConfigChanges& changes,
   if (!rejected.empty()) {
     changes.push_back({"authorization",
                        "rejects the current credentials of " + base::first_few(rejected, 5),
-                       "These clients are currently connected and would be locked out."});
+                       "These clients are currently connected and would be locked out.",
+                       "Revert the change unless it is intentional. To rotate credentials, add a "
+                       "second user and move the clients to it first."});
   }
   if (!moved.empty()) {
     changes.push_back({"accounts",

@@ -229,7 +229,13 @@ int wait_for_controller(const commands::Settings& settings, const WaitOptions& o
   base::Wait wait{.timeout = *deadline, .interval = std::chrono::seconds(1)};
   Workload workload;
   const auto has_ended = base::wait_until(wait, [&]() -> base::Result<bool> {
-    workload = read_workload(TRY(kubectl.get("statefulset", options.stateful_set)), {}, {}, {});
+    const auto object = kubectl.get("statefulset", options.stateful_set);
+    // An outage of the API server is no verdict of the controller.
+    if (!object && object.error().code == base::ErrorCode::timeout && !workload.set.name.empty()) {
+      wait.progress = object.error().what;
+      return false;
+    }
+    workload = read_workload(TRY(object), {}, {}, {});
     if (!is_managed_by_controller(workload.set))
       return base::Error(base::ErrorCode::invalid,
                          fmt::format("StatefulSet {} is missing the label {}=true",

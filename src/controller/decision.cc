@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "commands/acceptance.h"
+#include "controller/lockout.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
 
@@ -187,10 +188,14 @@ std::optional<Decision> blame_template(const Workload& workload, const std::stri
           "Revert the change to the Pod template, if it is why {} fails. {}", pod->name, fault)};
 }
 
-std::string warn_of_reloader(const Workload& workload) {
-  return workload.has_reloader()
-             ? "Disable the reloader, which applies config changes before they are checked. "
-             : "";
+// Names a setting with which the next change would escape the checks.
+std::string warn_of_bypass(const Workload& workload) {
+  if (workload.has_reloader())
+    return "Disable the reloader, which applies config changes before they are checked. ";
+  if (!accepts_lockout(workload)) return {};
+  return fmt::format("Remove {} from {}, or the next change can lock out applications. ",
+                     actions::kLockoutRisk,
+                     platform::kAcceptAnnotation);
 }
 
 }  // namespace
@@ -253,7 +258,7 @@ Decision decide(const Workload& workload,
                            next.job});
   if (next.state != current) return next;
   return {health->state,
-          health->state == current ? warn_of_reloader(workload) + next.reason : health->reason};
+          health->state == current ? warn_of_bypass(workload) + next.reason : health->reason};
 }
 
 }  // namespace controller

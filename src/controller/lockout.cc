@@ -86,6 +86,11 @@ History::Baseline make_baseline(const Workload& workload, const LoginsByPod& log
 
 }  // namespace
 
+bool accepts_lockout(const Workload& workload) {
+  return findings::Acceptances{platform::accepted_risks(workload.set)}.covers(
+      plan::kConfigChangeRisk, "authorization");
+}
+
 std::vector<std::string> find_lockout_causes(const Workload& workload) {
   const auto& history = workload.history;
   if (!history.lockout || !history.baseline) return {};
@@ -109,9 +114,7 @@ void track_applications(Workload& workload, const LoginsByPod& logins) {
   if (history.baseline && history.baseline->inputs != workload.inputs)
     add_lockouts(workload, logins);
   if (history.lockout) remove_ended_lockouts(workload, logins);
-  if (findings::Acceptances{platform::accepted_risks(workload.set)}.covers(plan::kConfigChangeRisk,
-                                                                           "authorization"))
-    history.lockout.reset();
+  if (accepts_lockout(workload)) history.lockout.reset();
   // The lockout is what stopped the last run.
   if (had_lockout && !history.lockout) {
     history.stop.reset();

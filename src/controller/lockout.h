@@ -24,6 +24,9 @@ namespace controller {
 
 using LoginsByPod = std::map<std::string, cluster::Logins>;
 
+// Returns whether the StatefulSet's annotations accept actions::kLockoutRisk.
+bool accepts_lockout(const Workload& workload);
+
 // Returns the objects whose change may have caused the lockout, or nothing if that was reverted or there
 // is no lockout. If the settings for authentication have changed, only those need to be reverted.
 std::vector<std::string> find_lockout_causes(const Workload& workload);

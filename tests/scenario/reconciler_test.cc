@@ -304,6 +304,14 @@ TEST_SUITE("reconciler") {
     CHECK(runs.size() == 1);
   }
 
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a leftover acceptance of a lockout is pointed out") {
+    CHECK_FALSE(reports("lock out"));
+    annotations.set(platform::kAcceptAnnotation, "disruptive-config-change:authorization");
+    step(1min);
+    CHECK(state() == "Current");
+    CHECK(reports("Remove disruptive-config-change:authorization"));
+  }
+
   TEST_CASE_FIXTURE(ManagedSet,
                     "reconciler: a revert is not Current until the servers have recovered") {
     change_template();
