@@ -632,7 +632,7 @@ TEST_SUITE("kubernetes: controller") {
     const auto loaded = load_times();
     const auto held = served.change(with_users(hashed + carol), run::kFailed);
     CHECK_MESSAGE(held.has("Revert the change to ConfigMap nats-config"), held.text);
-    CHECK(load_times() == loaded);
+    CHECK_MESSAGE(load_times() == loaded, served.log());
 
     served.change(with_users("{ user: shop, password: pw }"));
     CHECK_FALSE(e2e::JetStreamClient(served.urls_of("shop")).leader("ORDERS").empty());
