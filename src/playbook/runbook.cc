@@ -176,8 +176,7 @@ std::string first_page(const RunbookInput& input) {
 constexpr std::string_view kSetup = R"sh(## Set up a shell
 
 Run all commands in a single bash session on your own machine, which the steps call "this host". You need {programs}.{system}
-Commands for other hosts begin with `ssh`. Stop if any step reports an error.
-Paste this block first. The table holds the per-server values, and `use NAME` selects a server.
+Stop if any step reports an error. Paste this block first. The table holds the per-server values, and `use NAME` selects a server.
 
 ```sh
 SERVERS='
@@ -196,9 +195,7 @@ is() {{ [ "$(field "$@")" = true ]; }}
 runs() {{ is varz ".version == \"$1\""; }}
 {restored}identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
 replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
-healthy() {{
-  {check}
-}}
+healthy() {{ {check}; }}
 {functions}```
 
 )sh";
@@ -438,11 +435,11 @@ class Procedure {
     const auto text = input_.files.expand(setup(!rollback.empty()) + steps);
     const auto files = input_.files.definitions(text);
     const auto* note =
-        "If you have the files in its first lines at other paths, set those variables "
-        "beforehand.\n";
-    const auto at = text.find("\n```sh\n");
-    return text.substr(0, at) + (files.empty() ? "" : note) + "\n```sh\n" + base::printable(files) +
-           text.substr(text.find("SERVERS=", at));
+        " If you have the files in its first lines at other paths, set those variables "
+        "beforehand.";
+    const auto at = text.find("\n\n```sh\n");
+    return text.substr(0, at) + (files.empty() ? "" : note) + "\n\n```sh\n" +
+           base::printable(files) + text.substr(text.find("SERVERS=", at));
   }
 
  private:
