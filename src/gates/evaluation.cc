@@ -120,14 +120,6 @@ void ConditionResults::not_met(const std::string& node,
   results_.push_back({condition_, node, ConditionStatus::not_met, actual, expected, hint});
 }
 
-void ConditionResults::damaged(const std::string& node,
-                               const std::string& actual,
-                               const std::string& expected,
-                               const std::string& hint) {
-  not_met(node, actual, expected, hint);
-  results_.back().is_damage = true;
-}
-
 void ConditionResults::not_accepted(const std::string& node,
                                     const std::string& actual,
                                     const std::string& expected,

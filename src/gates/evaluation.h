@@ -60,11 +60,6 @@ class ConditionResults {
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
-  // Records a failure that waiting cannot fix, which fails the health gate immediately.
-  void damaged(const std::string& node,
-               const std::string& actual,
-               const std::string& expected,
-               const std::string& hint = {});
   // Records a failure that the operator can override by passing `risks` to --accept.
   void not_accepted(const std::string& node,
                     const std::string& actual,
