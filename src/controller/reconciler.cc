@@ -36,6 +36,7 @@ constexpr auto kIdleInterval = std::chrono::seconds(30);
 constexpr auto kStandbyInterval = std::chrono::minutes(2);
 constexpr auto kActiveInterval = std::chrono::seconds(3);
 constexpr auto kMaxPendingTime = std::chrono::minutes(2);  // an autoscaler adds a node within that
+constexpr auto kTimeToCure = std::chrono::minutes(4);      // for a run to replace a crashing Pod
 constexpr auto kNotifyTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxCauseBytes = 600;  // an Event message is limited to 1,024 bytes
 constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
@@ -150,6 +151,7 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
   for (auto& workload : workloads) {
     if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
       reconcile(workload);
+    report_crash_loop(workload);
     track_members(workload);
     publish(workload);
     if (const auto warning = tracking_[workload.set.name].renewal.take_warning(workload);
@@ -271,6 +273,27 @@ void Reconciler::report_pending_pods(const Workload& workload) {
                                              : base::shortened(pod.message, kMaxCauseBytes)),
              true);
   }
+}
+
+// Health checks pause during a run, which may wait for a crashing Pod until its gates time out.
+void Reconciler::report_crash_loop(Workload& workload) {
+  auto& loop = tracking_[workload.set.name].crash_loop;
+  const auto pod = std::ranges::find_if(
+      workload.pods, [](const auto& one) { return is_crash_looping(one, base::wall_now()); });
+  if (pod == workload.pods.end() || !workload.unmanaged_reason().empty()) return loop.reset();
+
+  const auto now = base::current_clock().now();
+  if (!loop || loop->desired != workload.desired()) loop = {workload.desired(), now};
+  const bool is_running = active_ && active_->stateful_set == workload.set.name;
+  const auto state = workload.status.state;
+  if (now - loop->since < kTimeToCure || state == State::failed ||
+      (state == State::unhealthy && !is_running))
+    return;
+  set_state(workload,
+            State::unhealthy,
+            fmt::format("{0}: Look for the cause in its log and its Events. Cause: {0} keeps "
+                        "crashing, which holds up the rollout.",
+                        pod->name));
 }
 
 // Stores the members in the status, to detect Pod deletions even if no controller was running.

@@ -73,11 +73,17 @@ class Reconciler {
     std::string problem = {};             // why the last attempt is repeated
   };
 
+  struct CrashLoop {
+    std::string desired;  // a new commit may be the cure, and starts the time again
+    base::Time since;
+  };
+
   // What the leader keeps in memory about a StatefulSet.
   struct Tracking {
     Attempts attempts;
     std::optional<HealthWatch> health;  // only while it has no run
     CertificateRenewal renewal;
+    std::optional<CrashLoop> crash_loop;
   };
 
   struct PendingPod {
@@ -91,6 +97,7 @@ class Reconciler {
   const platform::Pod* next_eviction(const Workload& workload) const;
   void unblock_members(Workload& workload);
   void report_pending_pods(const Workload& workload);
+  void report_crash_loop(Workload& workload);
   void track_members(Workload& workload);
   void mark_as_reloaded(Workload& workload);
   void release(Workload& workload);
