@@ -124,6 +124,12 @@ Decision decide_rollout(const Workload& workload, Job job) {
   // The applications need one of these servers before the others restart.
   job.only = rejecting_pods(workload);
   std::erase_if(job.only, [&](const auto& pod) { return !base::contains(outdated, pod); });
+  // A run cannot restart any server while another that it must not touch is down.
+  for (const auto& pod : workload.pods) {
+    if (!job.only.empty() && !pod.is_serving() && base::contains(outdated, pod.name) &&
+        !base::contains(job.only, pod.name))
+      job.only.push_back(pod.name);
+  }
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
   return {rolling_out,
           fmt::format("{} will be updated to the latest Pod template ({}).",
