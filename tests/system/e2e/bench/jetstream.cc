@@ -137,6 +137,9 @@ void measure(const std::string& table,
     fmt::print(stderr, "{}, after round {}:\n{}", table, round + 1, table_of(methods));
   }
   fmt::print("{}:\n{}\n", table, table_of(methods));
+  fmt::print("Longest pause of any consumer with natsctl, in each run: {:.1f}\n",
+             fmt::join(natsctl.sorted(kPause), ", "));
+  CHECK(natsctl.sorted(kPause).back() <= 10);
   CHECK(natsctl.median(kSeconds) <= manual.median(kSeconds) * max_duration);
   CHECK(natsctl.median(kUnacknowledged) <= manual.median(kUnacknowledged) * 0.5);
   if (from != "2.10") CHECK(natsctl.median(kFailed) <= manual.median(kFailed));
