@@ -26,6 +26,8 @@ namespace {
 
 constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end of a step
 constexpr auto kMaxShortOutage = std::chrono::seconds(5);
+// The samples without a leader span less than the outage, by up to an interval at each end.
+constexpr auto kMaxShortElection = kMaxShortOutage - std::chrono::seconds(2);
 constexpr int kMinAdvances = 4;
 constexpr int kMinMissedAdvances = 10;
 
@@ -333,7 +335,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       update(flow, group);
       const auto leaderless = flow.seen - flow.first_leaderless.value_or(flow.seen);
       if (!group.consumer.empty() ||
-          leaderless <= std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_leaderless))
+          leaderless <= std::max<base::nanoseconds>(kMaxShortElection, outages_.longest_leaderless))
         continue;
       outages_.longest_leaderless = leaderless;
       outages_.leaderless_stream = group.path();

@@ -160,6 +160,19 @@ Lines describe_slow_start(const RunState& state, const ImpactEvidence& evidence)
   return lines;
 }
 
+// An election can outlast the fault that caused it, and is then no symptom of any diagnosis.
+Lines describe_elections(const ImpactEvidence& evidence) {
+  if (evidence.outages.leaderless_stream.empty() || !evidence.faults.empty() ||
+      !evidence.problems.empty())
+    return {};
+  std::vector<std::string> streams;
+  for (const auto& [key, group] : cluster::raft_groups(evidence.now)) {
+    if (group.consumer.empty() && cluster::is_leaderless(group)) streams.push_back(group.path());
+  }
+  if (streams.empty()) return {};
+  return {"Streams without a leader: " + base::first_few(streams, kMaxAffected)};
+}
+
 // Describes the impact that stopped the run, if that impact is certain.
 Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
   const auto remedy =
@@ -259,6 +272,7 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   for (auto& line :
        is_slow ? describe_slow_start(state, evidence) : describe_other_impact(state, evidence))
     lines.push_back(std::move(line));
+  std::ranges::move(describe_elections(evidence), std::back_inserter(lines));
   if (const auto& outages = evidence.outages; !outages.silent_server.empty())
     lines.push_back(fmt::format(
         "{} did not respond for up to {}, so its streams may have been offline.",

@@ -160,6 +160,8 @@ TEST_SUITE("cluster: flow watch") {
     };
     lose_leader_for(4);
     CHECK(watch.outages().leaderless_stream.empty());
+    lose_leader_for(6);
+    CHECK(watch.outages().leaderless_stream == "APP/ORDERS");
     lose_leader_for(12);
     CHECK(watch.outages().leaderless_stream == "APP/ORDERS");
     CHECK(watch.outages().longest_leaderless == 11s);

@@ -2,6 +2,7 @@
 #include "run/impact.h"
 
 #include "base/text.h"
+#include "tests/support/fake_jetstream.h"
 #include "tests/unit/run/runner_fixture.h"
 
 #include <doctest/doctest.h>
@@ -54,6 +55,21 @@ TEST_SUITE("run: impact") {
     CHECK(says("EV is silent", "Check the consuming application"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end
     CHECK(describe_impact(state, evidence).empty());
+  }
+
+  TEST_CASE_FIXTURE(HalfUpgraded, "a stream that is still electing a leader is named") {
+    evidence.reason = run::Reason::paused;
+    evidence.outages.leaderless_stream = "APP/ORDERS";
+    support::FakeCluster servers{{"A", "B", "D"}};
+    support::FakeJetStream jetstream;
+    const auto describe = [&] {
+      jetstream.show(servers);
+      evidence.now = servers.snapshot({});
+      return base::join(describe_impact(state, evidence), "\n");
+    };
+    CHECK(describe().empty());
+    jetstream.streams.front().leader = "";
+    CHECK(describe() == "Streams without a leader: APP/ORDERS");
   }
 
   TEST_CASE_FIXTURE(HalfUpgraded, "resuming clears a lag only if the server catches up") {
