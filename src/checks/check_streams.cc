@@ -13,7 +13,7 @@ namespace checks {
 const findings::Kind kStreamCopied(
     {.id = "stream-copied",
      .severity = findings::Severity::note,
-     .why = "Copying the data takes time and uses bandwidth and storage on other servers.",
+     .why = "Copying takes time, bandwidth and storage, and can delay the stream's acks.",
      .explanation =
          "If a restart would erase an R1 or R2 stream or consumer, or take it offline for more "
          "than about five seconds, natsctl scales it to three replicas, "
