@@ -3,6 +3,10 @@
 
 #include "base/units.h"
 #include "commands/execute_run.h"
+#include "commands/monitoring_proxy.h"
+#include "commands/review.h"
+#include "config/read_config.h"
+#include "config/temp_node_config.h"
 #include "output/console.h"
 #include "plan/temp_node.h"
 #include "playbook/playbook_reader.h"
@@ -33,6 +37,29 @@ playbook::Step removal_step(const plan::Plan& plan) {
   auto step = make_step(plan, "remove-temp-node", "temp-node-removed");
   if (plan::is_watched_through_temp_node(plan)) step.gate.reset();
   return step;
+}
+
+// Derives the node's config before the run starts, so that a refusal leaves no paused run. Servers
+// without monitoring can be observed only if that config admits natsctl. Returns 0 or the exit code.
+int check_config(const Session& session, bool is_access_only) {
+  const auto& plan = session.plan;
+  const auto configs = config::read_server_configs(plan);
+  findings::Findings found;
+  const auto config = is_access_only ? config::write_access_config(plan, configs, &found)
+                                     : config::write_temp_config(plan, configs, &found);
+  const auto refuse = [&](const std::string& why) {
+    return output::fail(session.settings.output, run::Reason::not_ready, why);
+  };
+  if (!config && config.error().risks.empty())
+    return refuse("cannot create the temporary node's config: " + config.error().what);
+  if (!is_access_only && plan::is_watched_through_temp_node(plan) &&
+      !config::can_share_temp_node(plan, configs, nullptr)) {
+    return refuse(name_unmonitored_members(plan) +
+                  " no monitoring port, so natsctl could not verify that the temporary node has "
+                  "joined; set `http_port: 8222` in the configs (`-m 8222` on the command line), "
+                  "or pass system account credentials with --system-user or --system-creds");
+  }
+  return config ? run::kSuccess : print_verdict(session.settings, found, plan.policy.accept);
 }
 
 std::string describe_temp_node(const Session& session, bool is_access_only) {
@@ -83,6 +110,9 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
     return run::kRefused;
   }
   const bool is_access_only = running.reachable ? running.access_only : options.access_only;
+  if (add && !running.reachable) {
+    if (const int exit_code = check_config(*session, is_access_only)) return exit_code;
+  }
 
   NewRun new_run;
   new_run.playbook = add ? "add-temp-node" : "remove-temp-node";

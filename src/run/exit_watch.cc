@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/wait.h"
+#include "plan/temp_node.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -58,6 +59,12 @@ bool has_change(const RunState& state, const std::string& node, const ServerProc
            base::contains(playbook::nodes_with_new_config(state.steps, state.done), node);
   return phase >= NodePhase::restarting && state.before.contains(node) &&
          server.server_id != state.before.at(node).server_id;
+}
+
+bool lacks_monitoring_proxy(const plan::Plan& plan, const cluster::Snapshot& now) {
+  if (!plan::is_watched_through_temp_node(plan)) return false;
+  const auto* sample = now.find(plan.temp_node->node.name);
+  return sample == nullptr || !sample->varz;
 }
 
 }  // namespace
@@ -154,10 +161,13 @@ Result<std::vector<cluster::Diagnosis>> ExitWatch::diagnose(const cluster::Snaps
   TRY(update(now, Silent::all));
 
   const auto& state = recorder_.state();
+  const bool lacks_proxy = lacks_monitoring_proxy(context_.plan, now);
   std::vector<std::string> members;
   cluster::Inspections inspections;
   for (const auto& node : context_.plan.nodes) {
     if (now.find(node.name) == nullptr) continue;
+    // This run has never had a way to reach the server, so its silence is no fault.
+    if (lacks_proxy && !node.monitor && !state.before.contains(node.name)) continue;
     members.push_back(node.name);
     auto& inspection = inspections[node.name];
     inspection.is_pod = platform::uses_pod_template(node);

@@ -250,6 +250,10 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
 
   // All other risks already describe their impact on applications.
   if (!evidence.risks.empty() || has_diagnosis || reason == Reason::clients_missing) return {};
+  const auto is_unobserved = [&](const auto& node) {
+    return cluster::diagnose(evidence.now, node.first).health == cluster::Health::not_responding;
+  };
+  if (std::ranges::any_of(evidence.now.nodes, is_unobserved)) return {};
   if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
   // The summary states the outage.

@@ -143,6 +143,38 @@ TEST_SUITE("e2e: access") {
     CHECK(found.has("temp_node:"));
   }
 
+  TEST_CASE("add-temp-node refuses a config that it cannot copy before it starts a run") {
+    Tutorial site(true);
+    site.testbed.file("B.conf",
+                      site.testbed.config_of("B") + "authorization { user: app, password: pw }\n");
+    const auto refused = site.testbed.natsctl({"add-temp-node", site.testbed.plan()});
+    CHECK_MESSAGE(refused.exit_code == run::kRefused, refused.text);
+    CHECK_MESSAGE(refused.has("different authentication"), refused.text);
+    CHECK_FALSE(refused.has("natsctl resume"));
+  }
+
+  TEST_CASE("add-temp-node asks for monitoring if its node could not admit natsctl") {
+    Tutorial site(false);
+    for (const std::string node : {"A", "B"})
+      site.testbed.file(node + ".conf",
+                        site.testbed.config_of(node) + "authorization { token: t }\n");
+    const auto refused = site.testbed.natsctl({"add-temp-node", site.testbed.plan()});
+    CHECK_MESSAGE(refused.exit_code == run::kRefused, refused.text);
+    CHECK_MESSAGE(refused.has("http_port"), refused.text);
+    CHECK_FALSE(site.has_temp_node());
+  }
+
+  TEST_CASE("servers without monitoring are not blamed if the temporary node does not start") {
+    Tutorial site(false);
+    // Only nats-server rejects this value, so natsctl copies it.
+    site.testbed.file("A.conf", site.testbed.config_of("A") + "max_payload: plenty\n");
+    const auto failed = site.testbed.natsctl({"add-temp-node", site.testbed.plan()});
+    CAPTURE(failed.text);
+    CHECK(support::ended_with(failed, run::Reason::step_failed));
+    CHECK(failed.has("C.conf"));
+    CHECK_FALSE(failed.has("responding"));
+  }
+
   TEST_CASE("an access-only temporary node rejects anonymous clients, even on 2.9") {
     auto options = e2e::quick();
     options.from = options.to = support::Release::real("2.9");

@@ -25,11 +25,15 @@ bool is_true_risk(const std::string& id, const Setup& setup) {
 
 // Without a monitoring port or system account credentials, natsctl can only observe servers through
 // a temporary node. That node cannot join a single server, has no users in operator mode, and must
-// not be started by a command that promises to change nothing.
+// not be started by a command that promises to change nothing. If it takes clients with a token or
+// over TLS, it cannot admit natsctl as well.
 bool cannot_observe(const std::string& command, const Setup& setup) {
   const std::set<std::string> read_only = {"status", "check", "discover", "runbook", "rehearse"};
+  const bool admits_only_clients =
+      command == "add-temp-node" && (setup.has("auth=token") || !setup.has("tls=off"));
   return setup.has("monitoring=none") &&
-         (setup.has("servers=1") || setup.has("auth=operator") || read_only.contains(command));
+         (admits_only_clients || setup.has("servers=1") || setup.has("auth=operator") ||
+          read_only.contains(command));
 }
 
 // The host name occurs in no URL, context or config, and no tunnel vouches for the server.

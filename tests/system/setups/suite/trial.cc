@@ -255,8 +255,10 @@ class Trial {
       expect(server_ids() == ids_, "it restarted a server before it refused");
       words = words + remedy.options;
       if (!remedy.enables_monitoring) continue;
-      expect(version_ == setup_.old_version(), "it needs a monitoring port, unlike the upgrade");
+      expect(version_ == setup_.old_version() || name == "add-temp-node",
+             "it needs a monitoring port, unlike the upgrade");
       setup_.set("monitoring=port");
+      version_ = setup_.old_version();
       start_servers();
     }
   }
