@@ -13,6 +13,7 @@
 #include "net/certificate.h"
 #include "net/certificate_authority.h"
 #include "net/dialer.h"
+#include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
 #include "net/network.h"
 #include "net/secret.h"
@@ -360,8 +361,9 @@ LibnatsConnection::LibnatsConnection(std::unique_ptr<State> state) : state_(std:
 
 LibnatsConnection::~LibnatsConnection() = default;
 
-Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
-  if (auto* network = base::Injected<Network>::get()) return network->connect(settings);
+namespace {
+
+Result<std::unique_ptr<NatsConnection>> open_libnats(const ConnectSettings& settings) {
   using State = LibnatsConnection::State;
   TRY(base::check_canceled());
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
@@ -392,6 +394,46 @@ Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettin
   }
 
   return std::unique_ptr<NatsConnection>(std::make_unique<LibnatsConnection>(std::move(state)));
+}
+
+// Identifies the servers and the credentials for LoginBackoff.
+std::string login_of(const ConnectSettings& settings) {
+  const auto& auth = settings.auth;
+  auto parts = settings.servers;
+  std::ranges::sort(parts);
+  parts.insert(parts.end(),
+               {auth.context, auth.user, auth.creds, auth.cert, settings.generated.password});
+  for (const auto& secret : {auth.password, auth.token, auth.nkey})
+    parts.insert(parts.end(), {secret.file, secret.variable, secret.command});
+  return base::join(parts, "\n");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
+  if (auto* network = base::Injected<Network>::get()) return network->connect(settings);
+  const auto login = login_of(settings);
+  TRY(login_backoff().admit(login));
+
+  auto opened = open_libnats(settings);
+  const auto is_rejected = [&] {
+    return !opened && (is_login_rejected(opened.error()) || is_login_missing(opened.error()));
+  };
+  if (is_rejected()) {
+    // A secret may have expired since its command printed it.
+    const auto has_changed = refresh_rejected_secrets(settings.auth);
+    if (!has_changed) {
+      opened = Error(ErrorCode::refused, opened.error().what + "; " + has_changed.error().what);
+    } else if (*has_changed) {
+      opened = open_libnats(settings);
+    }
+  }
+
+  if (is_rejected()) login_backoff().note_rejection(login, opened.error());
+  if (!opened) return opened;
+  login_backoff().note_acceptance(login);
+  note_accepted_secrets(settings.auth);
+  return opened;
 }
 
 Result<void> LibnatsConnection::publish(const std::string& subject,

@@ -63,7 +63,7 @@ class NatsConnection {
   // Connects to one of the servers in `settings`. To detect servers that use `handshake_first`, a
   // second attempt may be made, so an unresponsive server takes twice the timeout to fail. If a
   // tunnel is required, the addresses advertised by the cluster are ignored because they are
-  // unreachable.
+  // unreachable. After repeated rejections, fails without connecting (login_backoff.h).
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   virtual ~NatsConnection() = default;
 

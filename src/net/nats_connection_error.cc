@@ -38,6 +38,10 @@ bool is_login_rejected(const Error& error) {
   return error.what.find("(Authentication Violation)") != std::string::npos;
 }
 
+bool is_login_missing(const Error& error) {
+  return error.what.find("authentication required;") != std::string::npos;
+}
+
 Error connect_error(int status, const plan::Auth& auth, const std::string& servers) {
   const auto error = [&](ErrorCode code, const std::string& what) {
     return Error(code, servers + ": " + what);

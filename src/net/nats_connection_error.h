@@ -15,6 +15,7 @@ base::Error connect_error(int status, const plan::Auth& auth, const std::string&
 
 // Returns whether a server has rejected the credentials, given an error of connect_error().
 bool is_login_rejected(const base::Error& error);
+bool is_login_missing(const base::Error& error);  // it has rejected a client without credentials
 
 // Returns whether the last libnats error on this thread was caused by the server's certificate.
 bool has_rejected_certificate();

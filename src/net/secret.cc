@@ -3,10 +3,13 @@
 
 #include "base/files.h"
 #include "base/json.h"
-#include "base/process.h"
 #include "base/text.h"
+#include "net/secret_command.h"
 
 #include <cstdlib>
+#include <map>
+#include <mutex>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -28,16 +31,21 @@ Result<std::string> read_json_field(const plan::Secret& secret) {
   return (*json)[secret.field].text();
 }
 
-Result<std::string> run_secret_command(const std::string& text) {
-  auto outcome = base::run_command(
-      {.argv = {"/bin/sh", "-c", text}, .logged_as = "the command that prints a secret"});
-  // The output is not reported because it may contain the secret.
-  if (!outcome) {
-    return Error(outcome.error().code, fmt::format("command `{}` did not finish", text));
+// Returns the one instance of this process for the command.
+SecretCommand& secret_command(const std::string& text) {
+  static std::mutex mutex;
+  static std::map<std::string, SecretCommand> commands;
+  const std::lock_guard lock(mutex);
+  return commands.try_emplace(text, text).first->second;
+}
+
+std::vector<SecretCommand*> commands_of(const plan::Auth& auth) {
+  std::vector<SecretCommand*> commands;
+  for (const auto* secret : {&auth.password, &auth.token, &auth.nkey}) {
+    if (secret->variable.empty() && !secret->command.empty())
+      commands.push_back(&secret_command(secret->command));
   }
-  if (outcome->ok()) return outcome->output;
-  return Error(ErrorCode::io,
-               fmt::format("command `{}` exited with status {}", text, outcome->status));
+  return commands;
 }
 
 }  // namespace
@@ -49,7 +57,7 @@ Result<std::string> read_secret_text(const plan::Secret& secret) {
     return Error(ErrorCode::not_found,
                  fmt::format("environment variable {} is not set", secret.variable));
   }
-  if (!secret.command.empty()) return run_secret_command(secret.command);
+  if (!secret.command.empty()) return secret_command(secret.command).read();
   if (!secret.field.empty()) return read_json_field(secret);
   return base::read_file(secret.file);
 }
@@ -57,6 +65,18 @@ Result<std::string> read_secret_text(const plan::Secret& secret) {
 Result<std::string> read_secret(const plan::Secret& secret) {
   const auto text = TRY(read_secret_text(secret));
   return std::string(base::trim(base::split(text, '\n').front()));
+}
+
+Result<bool> refresh_rejected_secrets(const plan::Auth& auth) {
+  bool has_changed = false;
+  for (auto* command : commands_of(auth))
+    has_changed = TRY(command->refresh_after_rejection()) || has_changed;
+  return has_changed;
+}
+
+void note_accepted_secrets(const plan::Auth& auth) {
+  for (auto* command : commands_of(auth))
+    command->note_acceptance();
 }
 
 }  // namespace net
