@@ -94,7 +94,11 @@ void add_auth_options(CLI::App& app, Globals& globals) {
   };
 
   auto& auth = globals.auth;
-  add("--context", auth.context, "nats CLI context to use", "NATS_CONTEXT", "NAME");
+  add("--context",
+      auth.context,
+      "nats CLI context; for credentials, default $NATS_CONTEXT",
+      "NATS_CONTEXT",
+      "NAME");
   add("--user",
       auth.user,
       "User, default $NATS_USER; password in $NATS_PASSWORD",
