@@ -246,6 +246,14 @@ base::Json problems_json(const Settings& settings,
   return list;
 }
 
+base::Json unfinished_run_json(const Settings& settings, const run::Leases::Status& unfinished) {
+  auto json = to_json(*unfinished.record);
+  for (const auto& option : run::remedy_options(
+           rollback_commands(unfinished), settings.cluster_arguments, settings.state_dir_option()))
+    json.set("command", option.command);
+  return json;
+}
+
 // Listing all connections is a load on a large server, and only a rejection makes it necessary.
 base::Result<cluster::Logins> fetch_logins(const cluster::Poller& poller,
                                            const cluster::Sample& sample) {
@@ -318,7 +326,8 @@ int print_status(Session session, LiveRun& live_run) {
       json.set("controller", controller);
       json.set("logins", logins_json(session, now));
     }
-    if (unfinished.record) json.set("unfinished_run", to_json(*unfinished.record));
+    if (unfinished.record)
+      json.set("unfinished_run", unfinished_run_json(session.settings, unfinished));
     output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
                                                                        : json.dump());
   } else {
@@ -335,7 +344,8 @@ int print_status(Session session, LiveRun& live_run) {
     }
     text += describe_problems(session, wait, snapshot, problems, terminal.width);
     if (const auto run = describe_unfinished_run(unfinished); !run.empty() && wait.empty())
-      text += output::wrap(run, terminal.width);
+      text += output::wrap(run, terminal.width) +
+              remedies_text(session.settings, rollback_commands(unfinished));
     if (!damage.empty())
       text += "\n" + output::findings_text(damage, {}, terminal) + "\n" +
               remedies_text(session.settings, {run::repair_command()});

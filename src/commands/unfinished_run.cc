@@ -10,9 +10,11 @@
 #include "base/without_repeats.h"
 #include "commands/operations/operation.h"
 #include "gates/conditions.h"
+#include "nats/version.h"
 #include "output/console.h"
 #include "output/overview.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 #include <utility>
@@ -38,6 +40,15 @@ const findings::Kind kUnfinishedRun(
                     "different version, because that server may pick up the other version at its "
                     "next start.\n\nThe operator who started the run can use `natsctl resume` or "
                     "`natsctl abort` instead. After a takeover, neither command has any effect."});
+
+const findings::Kind kUnfinishedRollback(
+    {.id = "unfinished-rollback",
+     .severity = findings::Severity::risk,
+     .why = "This command would end the rollback, and could bring back the problem that caused it.",
+     .explanation =
+         "An operator or a failed check started a rollback, which was interrupted. This command "
+         "would take over that run without finishing the rollback. `natsctl status` shows how to "
+         "finish it.\n\nAccept this risk if the reason for the rollback is gone."});
 
 const findings::Kind kRunInProgress(
     {.id = "run-in-progress",
@@ -73,6 +84,32 @@ std::string as_sentence(std::string text) {
   return text + ".";
 }
 
+cluster::RemedyCommand rollback_command(const run::RunRecord& record) {
+  const auto from = nats::Version::parse(record.release);
+  const auto to = nats::Version::parse(record.previous_release);
+  const auto* playbook = from && to && *from < *to ? "upgrade" : "downgrade";
+  return {"To finish the rollback",
+          {"upgrade", "--to", record.previous_release, "--playbook", playbook}};
+}
+
+std::string how_to_finish_rollback(const run::RunRecord& record) {
+  if (record.previous_release.empty())
+    return fmt::format(
+        "To finish the rollback, ask {} to resume it, or reload the previous config and accept {}.",
+        record.user,
+        kUnfinishedRollback.id);
+  return fmt::format("To finish the rollback, run natsctl {} for this cluster.",
+                     base::join(rollback_command(record).arguments, " "));
+}
+
+bool finishes_rollback(const run::RunRecord& record,
+                       const plan::Plan& plan,
+                       const playbook::Playbook& playbook) {
+  if (record.previous_release.empty()) return playbook::restores_files(playbook);
+  return playbook.release != playbook::ReleaseChange::none &&
+         plan.release.version == record.previous_release;
+}
+
 bool has_rejoined(const Session& session, const std::string& node) {
   const playbook::Step step{.id = {}, .action = "restart-node", .node = node};
   const auto now = session.poller->fetch();
@@ -104,6 +141,44 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
       base::wait_until({"waiting for " + node + " to become healthy", kTimeToBecomeHealthy},
                        [&] { return has_rejoined(session, node); }));
   return true;
+}
+
+// Reports whether the run has stopped at a point from which a new run cannot safely continue.
+findings::Findings check_progress(const run::RunRecord& record,
+                                  const plan::Plan& plan,
+                                  const playbook::Playbook& playbook) {
+  if (!record.failed_step.empty()) {
+    return {kUnfinishedRun.at(
+        record.run,
+        fmt::format("An earlier run failed at step {}.", record.failed_step),
+        fmt::format(
+            "See the run's report for the cause. User {} can continue the run with natsctl resume.",
+            record.user))};
+  }
+
+  if (record.node_in_progress.empty()) return {};
+  const bool is_member = plan.is_member(record.node_in_progress);
+  const bool has_begun = record.server_ids.contains(record.node_in_progress);
+  // A rollback has its own risk.
+  if (is_member && (record.is_rolling_back() || record.release == plan.release.version ||
+                    (!has_begun && playbook::maintains(playbook))))
+    return {};
+  return {kUnfinishedRun.at(
+      record.run,
+      fmt::format("An earlier run stopped while changing {}.", record.node_in_progress),
+      is_member ? fmt::format("Finish the upgrade to {} first.", record.release)
+                : "That server is not in the current plan. Start it, or add it to the plan.")};
+}
+
+// Only the journal shows whether an abort was in progress, so `resume` comes first.
+std::string how_to_continue(const run::RunRecord& record) {
+  if (record.is_rolling_back() && record.previous_release.empty())
+    return how_to_finish_rollback(record);
+  auto text = record.user + " can continue it with natsctl resume.";
+  if (record.is_rolling_back() || !record.failed_step.empty()) return text;
+  if (record.direction == run::Direction::unknown)
+    text += " An older natsctl started it, and did not record whether it is being rolled back.";
+  return text + " To complete the original change from any machine, rerun its command.";
 }
 
 }  // namespace
@@ -164,6 +239,7 @@ plan::LeftOver left_over_of(const run::RunRecord& record,
                             const plan::ClusterView& view) {
   plan::LeftOver left{.node_in_progress = record.node_in_progress,
                       .has_added_replicas = !record.scaled.empty()};
+  if (record.is_rolling_back()) return left;  // a restart does not show which way it went
   if (playbook.name == playbook::kEviction)
     return left;  // the same Pod may be evicted again from its next Kubernetes node
   for (const auto& [node, id] : record.server_ids) {
@@ -192,30 +268,21 @@ findings::Findings check_take_over(const run::Leases::Status& status,
     return {kOtherRunUnfinished.at(
         record->run,
         "An earlier run changed servers and is not finished.",
-        fmt::format("Repeat that run's command, or ask {} to end it with natsctl abort.",
-                    record->user))};
+        record->is_rolling_back()
+            ? how_to_finish_rollback(*record)
+            : fmt::format("Repeat that run's command, or ask {} to end it with natsctl abort.",
+                          record->user))};
   }
 
-  if (record && !record->failed_step.empty()) {
-    return {kUnfinishedRun.at(
+  findings::Findings found;
+  if (record) found = check_progress(*record, plan, playbook);
+  if (record && record->is_rolling_back() && !finishes_rollback(*record, plan, playbook)) {
+    found.push_back(kUnfinishedRollback.at(
         record->run,
-        fmt::format("An earlier run failed at step {}.", record->failed_step),
-        fmt::format(
-            "See the run's report for the cause. User {} can continue the run with natsctl resume.",
-            record->user))};
+        fmt::format("The rollback of a run by {} is not finished.", record->user),
+        how_to_finish_rollback(*record)));
   }
-
-  if (!record || record->node_in_progress.empty()) return {};
-  const bool is_member = plan.is_member(record->node_in_progress);
-  const bool has_begun = record->server_ids.contains(record->node_in_progress);
-  if (is_member &&
-      (record->release == plan.release.version || (!has_begun && playbook::maintains(playbook))))
-    return {};
-  return {kUnfinishedRun.at(
-      record->run,
-      fmt::format("An earlier run stopped while changing {}.", record->node_in_progress),
-      is_member ? fmt::format("Finish the upgrade to {} first.", record->release)
-                : "That server is not in the current plan. Start it, or add it to the plan.")};
+  return found;
 }
 
 std::string describe_unfinished_run(const run::Leases::Status& status) {
@@ -228,12 +295,17 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   } else if (!record.node_in_progress.empty()) {
     text += " It stopped at " + record.node_in_progress + ".";
   }
-  // Suggest `resume`, because only the journal shows whether an abort or rollback was in progress.
-  text += " " + record.user + " can continue it with natsctl resume.";
-  if (record.failed_step.empty())
-    text += " To complete the original change from any machine, rerun its command.";
+  text += " " + how_to_continue(record);
   const auto undo = output::describe_undo(record);
   return undo.empty() ? text : text + " Then " + undo + ".";
+}
+
+std::vector<cluster::RemedyCommand> rollback_commands(const run::Leases::Status& status) {
+  const auto& record = status.record;
+  if (!status.obstacle.empty() || !record || !record->is_rolling_back() ||
+      record->previous_release.empty())
+    return {};
+  return {rollback_command(*record)};
 }
 
 }  // namespace commands

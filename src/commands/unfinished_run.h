@@ -53,4 +53,8 @@ findings::Findings check_take_over(const run::Leases::Status& status,
 // No I/O.
 std::string describe_unfinished_run(const run::Leases::Status& status);
 
+// Returns the command that finishes an unfinished rollback of a version from any machine, or nothing
+// if there is no such rollback or a process is executing it. No I/O.
+std::vector<cluster::RemedyCommand> rollback_commands(const run::Leases::Status& status);
+
 }  // namespace commands

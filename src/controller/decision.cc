@@ -81,6 +81,13 @@ std::vector<std::string> rejecting_pods(const Workload& workload) {
 // Holds back a change that the preflight checks of its run could wrongly pass. A revert is not held.
 std::optional<Decision> find_hold(const Workload& workload, const Job& job) {
   const auto& history = workload.history;
+  if (!history.last_good_revision.empty() && history.last_good_revision != workload.set.revision) {
+    return Decision{failed,
+                    fmt::format("Revert to the last working config. Some servers reject clients "
+                                "since a config change, so no other change is applied. To continue "
+                                "anyway, {}.",
+                                how_to_accept({actions::kLockoutRisk}))};
+  }
   if (!history.baseline) return std::nullopt;
   if (const auto causes = find_lockout_causes(workload); !causes.empty()) {
     std::vector<std::string> applications;

@@ -25,7 +25,8 @@ std::optional<base::WallTime> to_time(const Json& json) {
 }  // namespace
 
 std::string History::text() const {
-  auto json = Json::object({{"variables", variables}});
+  auto json = Json::object({{"format", kFormat}, {"variables", variables}});
+  if (!last_good_revision.empty()) json.set("last_good_revision", last_good_revision);
   if (stop)
     json.set("stop",
              Json::object({{"state", name_of(stop->state)},
@@ -58,7 +59,9 @@ History History::read(const std::string& text) {
   const auto parsed = Json::parse(text);
   if (!parsed) return {};
   const auto& json = *parsed;
-  History history{.variables = json["variables"].text()};
+  if (json["format"].integer() > kFormat) return {.has_newer_format = true};
+  History history{.variables = json["variables"].text(),
+                  .last_good_revision = json["last_good_revision"].text()};
   if (const auto* stop = json.find("stop"))
     history.stop = {
         (*stop)["state"].text() == name_of(State::refused) ? State::refused : State::failed,

@@ -4,6 +4,7 @@
 #include "controller/inputs.h"
 #include "platform/kubernetes/controller_status.h"
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,6 +15,10 @@ namespace controller {
 // What the controller has learned about a StatefulSet, and cannot read from Kubernetes or the servers
 // later. It is stored in an annotation, so it survives a restart of the controller. No I/O.
 struct History {
+  // The format of all the controller's annotations. Format 0 had no history (earlier_status.h), and
+  // format 1 had no number. Format 2 added `last_good_revision`.
+  static constexpr std::int64_t kFormat = 2;
+
   // A run has refused the change, or has failed.
   struct Stop {
     platform::ControllerState state = platform::ControllerState::failed;
@@ -48,6 +53,9 @@ struct History {
   std::optional<Lockout> lockout = {};
   std::map<std::string, Server> servers = {};  // by Pod
   std::string variables = {};                  // the digest of the variables in the last pass
+  // A lockout from format 0, which knew only the template revision before the change that caused it.
+  std::string last_good_revision = {};
+  bool has_newer_format = false;  // the other members are then empty
 
   std::string text() const;
   static History read(const std::string& text);  // empty if the text is invalid

@@ -115,6 +115,9 @@ void track_applications(Workload& workload, const LoginsByPod& logins) {
     add_lockouts(workload, logins);
   if (history.lockout) remove_ended_lockouts(workload, logins);
   if (accepts_lockout(workload)) history.lockout.reset();
+  if (accepts_lockout(workload) || (history.last_good_revision == workload.set.revision &&
+                                    !workload.has_pending_change() && !workload.record))
+    history.last_good_revision.clear();
   // The lockout is what stopped the last run.
   if (had_lockout && !history.lockout) {
     history.stop.reset();

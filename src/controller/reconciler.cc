@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "controller/earlier_status.h"
 #include "findings/acceptances.h"
 #include "net/download.h"
 #include "output/console.h"
@@ -354,7 +355,7 @@ void Reconciler::release(Workload& workload) {
     return;
   }
 
-  auto annotations = Json::object({{kEvictionsAnnotation, Json()}});
+  auto annotations = Json::object({{kEvictionsAnnotation, Json()}, {kLastGoodAnnotation, Json()}});
   const auto status = platform::to_annotations({});
   for (const auto& [key, value] : status.fields())
     annotations.set(key, Json());
@@ -590,11 +591,14 @@ bool Reconciler::publish(Workload& workload) {
   auto& status = workload.status;
   if (workload.set.is_observed && status.desired == workload.desired())
     status.generation = workload.set.object["metadata"]["generation"].integer();
-  status.history = workload.history.text();
+  if (!workload.history.has_newer_format) status.history = workload.history.text();
   if (status == workload.published) return true;
-  const auto annotations = Json::object({{"annotations", platform::to_annotations(status)}});
+  auto annotations = platform::to_annotations(status);
+  if (workload.set.object["metadata"]["annotations"].find(kLastGoodAnnotation))
+    annotations.set(kLastGoodAnnotation, Json());
+  const auto metadata = Json::object({{"annotations", annotations}});
   const auto patched =
-      kubectl_.patch("statefulset", workload.set.name, Json::object({{"metadata", annotations}}));
+      kubectl_.patch("statefulset", workload.set.name, Json::object({{"metadata", metadata}}));
   if (!patched) {
     ++write_errors_;
     log_line(workload.set.name, "cannot write the status: " + patched.error().what);

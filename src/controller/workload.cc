@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/user_name.h"
 #include "config/access.h"
+#include "controller/earlier_status.h"
 #include "controller/mounted_config.h"
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/template_sources.h"
@@ -100,6 +101,8 @@ bool Workload::is_status_fresh() const {
 
 std::string Workload::unmanaged_reason() const {
   if (set.object["metadata"].find("deletionTimestamp")) return "The StatefulSet is being deleted.";
+  if (history.has_newer_format)
+    return "Update the controller. A newer one has stored its state here, in a newer format.";
   if (set.image.empty()) return "No container is named nats or uses a nats image.";
   if (set.strategy != platform::kOnDelete)
     return "Set the update strategy to OnDelete. Until then, Kubernetes updates the Pods itself.";
@@ -205,6 +208,7 @@ base::Result<void> examine_sources(platform::Kubectl& kubectl, Workload& workloa
   }
   workload.versions = base::join(all, ",");
   workload.files = base::join(mounted, ",");
+  migrate_earlier_status(workload);
 
   auto& loaded = workload.status.loaded_files;
   if (loaded != workload.files && std::ranges::all_of(workload.pods, [&](const Pod& pod) {

@@ -49,6 +49,13 @@ FileSource file_source_of(const Steps& steps) {
   return {step->argument(kSourcePath), step->argument(kRestoredChange), step->argument(kChangeId)};
 }
 
+bool restores_files(const Playbook& playbook) {
+  return std::ranges::any_of(playbook.phases, [](const Phase& phase) {
+    return std::ranges::any_of(
+        phase.steps, [](const StepTemplate& step) { return step.args.contains(kRestoredChange); });
+  });
+}
+
 std::vector<std::string> nodes_of_step(const Step& step) {
   if (!step.node.empty()) return {step.node};
   auto nodes = base::split(step.argument(kNodes), ',');

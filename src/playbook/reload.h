@@ -32,6 +32,7 @@ struct FileSource {
 // edited in place), removes the steps that install and restore config files.
 void add_file_source(Playbook& playbook, const FileSource& source);
 FileSource file_source_of(const Steps& steps);
+bool restores_files(const Playbook& playbook);  // its source has FileSource::restores
 
 // Returns the names of the servers that a step of `natsctl reload` applies to.
 std::vector<std::string> nodes_of_step(const Step& step);

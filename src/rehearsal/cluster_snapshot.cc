@@ -30,6 +30,7 @@ using base::Json;
 using base::Result;
 using cluster::MonitoringEndpoint;
 
+// Files of this version exist with and without `clients`. Any further change needs a new version.
 constexpr const char* kFormat = "natsctl/v1";
 constexpr const char* kKind = "ClusterSnapshot";
 
@@ -448,6 +449,7 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
     for (const auto& [stream, subjects] : streams.fields())
       snapshot.active_streams[account][stream] = subjects.texts();
   }
+  snapshot.are_clients_known = json->find("clients") != nullptr;
   for (const auto& [name, clients] : (*json)["clients"].fields())
     snapshot.clients[name] = clients_from_json(clients);
   if ((*json)["plan"].items().empty()) return snapshot;

@@ -46,6 +46,7 @@ struct ClusterSnapshot {
   // See summarize_clients(). They are not kept by server, because a client may move to any of them.
   std::map<std::string, std::vector<nats::ConnInfo>> clients = {};  // by cluster name
   checks::ActiveStreams active_streams = {};
+  bool are_clients_known = true;  // false for an old snapshot file, which has neither of the two
   // What discovery would find, for a short plan: the nodes, the place of the temporary node, the
   // drain settings and the running version. Never has commands, credentials or binaries.
   std::optional<plan::Plan> plan = {};

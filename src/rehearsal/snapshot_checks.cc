@@ -5,9 +5,12 @@
 #include "checks/version_facts.h"
 #include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
+#include "config/access.h"
 #include "findings/not_checked.h"
 #include "playbook/outage.h"
 #include "playbook/preview.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -21,6 +24,19 @@ const findings::Kind kNotInSnapshot(
      .why = "A rehearsal needs the version and config of every node.",
      .explanation = "A node in the plan is missing from the snapshot. The snapshot was probably "
                     "taken with a different plan, or before the node was added."});
+
+const findings::Kind kSnapshotWithoutClients(
+    {.id = "snapshot-without-clients",
+     .severity = findings::Severity::risk,
+     .why = "The new config could lock out an application, and the rehearsal would still pass.",
+     .explanation = "An older natsctl took the snapshot, and did not record the connected users or "
+                    "their subscriptions. The new config changes authentication, accounts or "
+                    "permissions, which natsctl can only check against those."});
+
+bool changes_access(const NodeSnapshot& node) {
+  return node.next_config &&
+         config::access_text(*node.next_config) != config::access_text(node.config);
+}
 
 }  // namespace
 
@@ -71,6 +87,13 @@ findings::Findings check_snapshot(const plan::Plan& plan,
 }
 
 findings::Findings check_recorded_clients(const plan::Plan& plan, const ClusterSnapshot& snapshot) {
+  if (!snapshot.are_clients_known && std::ranges::any_of(snapshot.nodes, changes_access)) {
+    return {kSnapshotWithoutClients.at(
+        {},
+        "The snapshot does not list the connected users, so the config cannot be checked for them.",
+        "Take the snapshot again with natsctl discover --snapshot.")};
+  }
+
   std::vector<checks::ProposedConfig> configs;
   for (const auto& node : snapshot.nodes) {
     if (!node.next_config) continue;

@@ -14,7 +14,8 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                                   const ClusterSnapshot& snapshot,
                                   const playbook::Playbook& playbook);
 
-// Reports what NodeSnapshot::next_config would do to the recorded clients.
+// Reports what NodeSnapshot::next_config would do to the recorded clients. If the snapshot
+// does not list its clients, any change to authentication or permissions is a risk.
 findings::Findings check_recorded_clients(const plan::Plan& plan, const ClusterSnapshot& snapshot);
 
 // Estimates the outages of the recorded cluster. A snapshot does not say which client libraries are

@@ -10,6 +10,7 @@
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "net/dialer.h"
+#include "net/login_backoff.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -123,6 +124,8 @@ Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome
     record->server_ids.clear();
     record->node_in_progress.clear();
     record->failed_step.clear();
+    record->direction = Direction::forward;  // only the cleanup is left
+    record->previous_release.clear();
     if (record->scaled.empty()) record.reset();
   }
 
@@ -143,6 +146,8 @@ Result<void> Execution::guard_effect(const Step& step) {
     const auto conflict = leases.conflict();
     return conflict ? Error(ErrorCode::refused, conflict->text) : Result<void>();
   }
+  if (step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config)
+    net::login_backoff().reset();
   auto held = hold_lease();
   const bool must_continue = step.is_undo() || state().phase_of(step.node) >= NodePhase::restarting;
   return !held && held.error().code == ErrorCode::io && must_continue ? Result<void>() : held;

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/reserve.h"
 #include "base/text.h"
-#include "run/recovery_options.h"
+#include "run/journal_format.h"
 
 #include <algorithm>
 #include <array>
@@ -49,41 +49,44 @@ std::string read_hash(std::string_view line) {
   return std::string(line.substr(line.size() - kHashDigits - 2, kHashDigits));
 }
 
-// The run record in the cluster lets any version finish the run (I28).
-Result<void> check_format(const base::Json& first) {
-  if (first["format"].integer() == kJournalFormat) return {};
-  const auto& data = first["data"];
-  return Error(ErrorCode::refused,
-               fmt::format("run {} was written by natsctl {} in another journal format. If it is "
-                           "unfinished, use that version, or repeat its command.\n  {}",
-                           first["run"].text(),
-                           data["natsctl"].text(),
-                           command_line(data["state_dir"].text(), data["arguments"].texts())));
-}
+struct JournalLine {
+  Event event;
+  std::int64_t format = 0;
+};
 
-Result<Event> parse_journal_line(std::string_view line, const JournalPosition& before) {
+Result<JournalLine> parse_journal_line(std::string_view line, const JournalPosition& before) {
   const auto body = without_hash(line);
   if (body.empty() || hash_of(body) != read_hash(line)) {
     return Error(ErrorCode::invalid, "damaged line: hash mismatch");
   }
-  const auto json = TRY(base::Json::parse(body));
+  auto json = TRY(base::Json::parse(body));
   if (json["prev_hash"].text() != before.hash) {
     return Error(ErrorCode::invalid, "damaged journal: prev_hash does not match the previous line");
   }
-  if (before.seq == 0) TRY(check_format(json));
-  auto event = TRY(event_from_json(json));
+
+  const auto format = json.find("format") ? json["format"].integer() : before.format;
+  if (format < 0) return Error(ErrorCode::invalid, "damaged line: negative format number");
+  if (format > kJournalFormat) {
+    return Error(ErrorCode::refused,
+                 fmt::format("run {} was written by a newer natsctl, in journal format {}. This "
+                             "natsctl reads formats up to {}; update it.",
+                             json["run"].text(),
+                             format,
+                             kJournalFormat));
+  }
+  auto event = TRY(event_from_json(migrate_event(std::move(json), format)));
   if (event.seq != before.seq + 1) {
     return Error(ErrorCode::invalid,
                  fmt::format("unexpected event number {}; expected {}", event.seq, before.seq + 1));
   }
-  return event;
+  return JournalLine{std::move(event), format};
 }
 
 // Returns the line of an event, without a line feed.
-std::string journal_line(const Event& event, const std::string& previous_hash) {
+std::string journal_line(const Event& event, const JournalPosition& before) {
   auto json = to_json(event);
-  if (event.seq == 1) json.set("format", kJournalFormat);
-  json.set("prev_hash", previous_hash);
+  if (before.format != kJournalFormat) json.set("format", kJournalFormat);
+  json.set("prev_hash", before.hash);
   auto text = json.dump();
   const auto hash = hash_of(text);
   text.pop_back();
@@ -128,7 +131,8 @@ Result<void> reserve_for_node(const fs::path& file, const JournalPosition& posit
 
 }  // namespace
 
-void JournalPosition::advance(std::string_view line) {
+void JournalPosition::advance(std::string_view line, std::int64_t its_format) {
+  format = its_format;
   ++seq;
   hash = read_hash(line);
   bytes += line.size() + 1;
@@ -141,13 +145,13 @@ Result<std::vector<Event>> JournalReader::read() {
   std::string_view rest = text;
   for (auto end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
     const auto line = rest.substr(0, end);
-    auto event = parse_journal_line(line, position_);
-    if (!event && is_unsynced_end(rest)) break;
-    if (!event && event.error().code == ErrorCode::refused) return event.error();
-    if (!event)
-      return std::move(event).error().in(fmt::format("{}:{}", file_.string(), position_.seq + 1));
-    events.push_back(*std::move(event));
-    position_.advance(line);
+    auto parsed = parse_journal_line(line, position_);
+    if (!parsed && is_unsynced_end(rest)) break;
+    if (!parsed && parsed.error().code == ErrorCode::refused) return parsed.error();
+    if (!parsed)
+      return std::move(parsed).error().in(fmt::format("{}:{}", file_.string(), position_.seq + 1));
+    events.push_back(std::move(parsed->event));
+    position_.advance(line, parsed->format);
     rest.remove_prefix(end + 1);
   }
   return events;
@@ -218,9 +222,9 @@ Result<void> Journal::write(Event& event, base::AppendFile::Sync sync) {
   event.seq = position_.seq + 1;
   event.run = run_;
   event.time = clock_.now();
-  const auto line = journal_line(event, position_.hash);
+  const auto line = journal_line(event, position_);
   TRY(file_.append(line + "\n", sync));
-  position_.advance(line);
+  position_.advance(line, kJournalFormat);
   return {};
 }
 

@@ -19,9 +19,9 @@
 // Each line also contains the previous line's hash (`prev_hash`) and its own (`hash`), which is the
 // first 16 hex digits of the SHA-256 of the line without its `hash` field.
 //
-// The first line has the `format` number. natsctl reads no other format, because it would take a
-// renamed key for an empty value. In every format, that line must keep the `natsctl`, `arguments` and
-// `state_dir` of its `data`, from which other versions tell the operator how to finish the run.
+// A line's `format` number applies until the next line that has one: the first line, and the first
+// that a later natsctl appends. Old events are migrated as they are read (journal_format.h), and the
+// file is never rewritten.
 //
 // append() returns only after the line is on disk, so every change is durably logged before it is
 // made. Cluster samples are not synced, because nothing depends on them.
@@ -32,22 +32,20 @@
 //
 // Functions fail with ErrorCode::io if the disk is full or unavailable (no partial line is left
 // behind), with ErrorCode::invalid and the line number if the file is corrupt, and with
-// ErrorCode::refused if it has another format.
+// ErrorCode::refused if a newer natsctl has written it in a newer format.
 namespace run {
 
 namespace fs = std::filesystem;
 
-// Increment this whenever a key or value of an event is renamed, removed, or changes its meaning.
-inline constexpr int kJournalFormat = 1;
-
 // The position just after the last journal line that was read or written.
 struct JournalPosition {
-  std::uint64_t seq = 0;  // sequence number of the last line
-  std::string hash = {};  // hash of the last line
+  std::uint64_t seq = 0;    // sequence number of the last line
+  std::string hash = {};    // hash of the last line
+  std::int64_t format = 0;  // format of the last line
   std::size_t bytes = 0;
   std::size_t longest_line = 0;
 
-  void advance(std::string_view line);  // `line` excludes the newline
+  void advance(std::string_view line, std::int64_t its_format);  // `line` excludes the newline
 };
 
 // Reads a journal while another thread or process may be writing it. It never delays the writer.

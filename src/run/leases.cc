@@ -19,7 +19,6 @@ using base::Result;
 
 namespace {
 
-constexpr int kRecordFormat = 1;
 constexpr std::int64_t kMaxGeneration = std::int64_t{1} << 53U;
 constexpr int kMaxSwapAttempts = 3;
 
@@ -48,8 +47,7 @@ Json with_printable_texts(const Json& json) {
 Result<Json> parse_document(const std::string& text) {
   if (text.empty()) return Json();
   auto json = with_printable_texts(TRY(Json::parse(text)));
-  if (json["format"].integer() != kRecordFormat)
-    return Error(ErrorCode::invalid, "it was written by a different version of natsctl");
+  TRY(check_record_format(json["format"]));
   if (json["generation"].integer() > kMaxGeneration)
     return Error(ErrorCode::invalid, "its generation number is too high");
   if (!json["record"].is_null()) TRY(record_from_json(json["record"]));

@@ -16,7 +16,7 @@
 // Ensures that only one natsctl process changes a cluster at a time (invariant I18), and lets any process
 // finish another's run (invariant I28). Each member's RecordStore holds a copy of this document:
 //
-//   {"format": 1, "generation": 7, "lease": {...}, "record": {...}}
+//   {"format": 2, "generation": 7, "lease": {...}, "record": {...}}
 //
 // The lease identifies the process that is currently making changes. The run record (run_record.h)
 // outlives the lease until the run has nothing left to do. Each write is a compare-and-swap that

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_record.h"
 
+#include "nats/version.h"
+
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -12,6 +15,22 @@ namespace {
 using base::Json;
 
 constexpr std::size_t kMaxBytesOfGroups = 180'000;  // see platform::StoredRecord
+
+// In the order of Direction.
+constexpr auto kDirections = std::to_array<std::string_view>({"unknown", "forward", "rollback"});
+
+base::Result<Direction> parse_direction(const Json& json) {
+  const auto* name = std::ranges::find(kDirections, json.text("unknown"));
+  if (name == kDirections.end())
+    return base::Error(base::ErrorCode::invalid, "the record has an invalid direction");
+  return static_cast<Direction>(name - kDirections.begin());
+}
+
+std::string describe_goal(const RunRecord& record) {
+  if (!record.is_rolling_back()) return "target " + record.release;
+  return "rollback to " +
+         (record.previous_release.empty() ? "the previous config" : record.previous_release);
+}
 
 actions::ScaledGroups groups_that_fit(const actions::ScaledGroups& all) {
   actions::ScaledGroups some;
@@ -38,6 +57,8 @@ Json to_json(const RunRecord& record) {
        {"started", base::format_time(record.started)},
        {"playbook", record.playbook},
        {"release", record.release},
+       {"direction", kDirections.at(static_cast<std::size_t>(record.direction))},
+       {"previous_release", record.previous_release},
        {"server_ids", Json(Json::Object(record.server_ids.begin(), record.server_ids.end()))},
        {"node_in_progress", record.node_in_progress},
        {"failed_step", record.failed_step},
@@ -50,11 +71,14 @@ Json to_json(const RunRecord& record) {
 
 base::Result<RunRecord> record_from_json(const Json& json) {
   const auto started = TRY(base::parse_time(json["started"].text()));
+  const auto direction = TRY(parse_direction(json["direction"]));
   RunRecord record{.run = json["run"].text(),
                    .user = json["user"].text(),
                    .started = started,
                    .playbook = json["playbook"].text(),
                    .release = json["release"].text(),
+                   .direction = direction,
+                   .previous_release = json["previous_release"].text(),
                    .node_in_progress = json["node_in_progress"].text(),
                    .failed_step = json["failed_step"].text(),
                    .undo = json["undo"].texts(),
@@ -62,6 +86,9 @@ base::Result<RunRecord> record_from_json(const Json& json) {
                    .unlisted_groups = json["unlisted_groups"].unsigned_integer()};
   for (const auto& [node, id] : json["server_ids"].fields())
     record.server_ids[node] = id.text();
+  // The version becomes part of a command that natsctl suggests.
+  if (!record.previous_release.empty() && !nats::Version::parse(record.previous_release))
+    return base::Error(base::ErrorCode::invalid, "the record has an invalid previous version");
 
   for (const auto& [key, original] : record.scaled) {
     constexpr int kMaxReplicas = 5;
@@ -83,12 +110,20 @@ base::Result<RunRecord> record_from_json(const Json& json) {
   return record;
 }
 
+base::Result<void> check_record_format(const Json& format) {
+  if (format.integer() >= 1 && format.integer() <= kRecordFormat) return {};
+  return base::Error(base::ErrorCode::invalid,
+                     format.integer() > kRecordFormat
+                         ? "it was written by a newer natsctl, which can finish that run"
+                         : "it has no format number");
+}
+
 std::string describe_run(const RunRecord& record) {
   const auto time = base::format_time(record.started);
-  return fmt::format("run {} (user {}, target {}, started {} {} UTC)",
+  return fmt::format("run {} (user {}, {}, started {} {} UTC)",
                      record.run,
                      record.user,
-                     record.release,
+                     describe_goal(record),
                      time.substr(0, 10),
                      time.substr(11, 5));
 }

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/units.h"
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,8 +17,15 @@
 //
 // The record is untrusted, because anyone who controls a server can write it. At most, it can make
 // a run skip a restart, remove its own temporary node, or scale a Raft group in this cluster from
-// three replicas down to one or two. The confirmation prompt shows all of these.
+// three replicas down to one or two. The confirmation prompt shows all of these. It can also make
+// `status` suggest a rollback to some version.
 namespace run {
+
+// The format of the document that holds the record (leases.h). Format 2 added the direction.
+inline constexpr std::int64_t kRecordFormat = 2;
+
+// Whether a run is making its change or undoing it. A record of format 1 does not say.
+enum class Direction { unknown, forward, rollback };
 
 struct RunRecord {
   std::string run = {};
@@ -25,6 +33,8 @@ struct RunRecord {
   base::WallTime started = {};
   std::string playbook = {};
   std::string release = {};
+  Direction direction = Direction::forward;
+  std::string previous_release = {};  // the version that a rollback restores; empty for a config
   // The original server ID of each member that the run has started to change.
   std::map<std::string, std::string> server_ids = {};
   std::string node_in_progress = {};
@@ -40,10 +50,13 @@ struct RunRecord {
     return paused_run && paused_run->run == other;
   }
 
-  // Returns whether the run has started changing a member or has failed, and so has progress that
-  // must be preserved.
+  bool is_rolling_back() const { return direction == Direction::rollback; }
+
+  // Returns whether the run has started changing a member, has failed or is rolling back, and so has
+  // progress that must be preserved.
   bool is_under_way() const {
-    return !server_ids.empty() || !node_in_progress.empty() || !failed_step.empty();
+    return !server_ids.empty() || !node_in_progress.empty() || !failed_step.empty() ||
+           is_rolling_back();
   }
 };
 
@@ -55,6 +68,9 @@ base::Json to_json(const RunRecord& record);
 // record contains cleanup work that natsctl would never have written, such as restoring an
 // unexpected replica count.
 base::Result<RunRecord> record_from_json(const base::Json& json);
+
+// Fails with ErrorCode::invalid unless natsctl can read a document with this `format` number.
+base::Result<void> check_record_format(const base::Json& format);
 
 // Describes a run in one line, for example "run 20261123-082216-demo-5c0f1e (user alice@laptop,
 // target 2.10.27, started 2026-11-23 08:22 UTC)".

@@ -4,8 +4,10 @@
 #include "base/contains.h"
 #include "canary/analysis.h"
 #include "cluster/data_loss.h"
+#include "nats/version.h"
 #include "playbook/maintenance.h"
 #include "playbook/playbook.h"
+#include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
 #include "run/exit_watch.h"
 
@@ -315,6 +317,34 @@ struct Transition {
   }
 };
 
+// Returns the newest version from which the run upgrades a member, or an empty string.
+std::string find_previous_release(const RunState& state) {
+  std::optional<nats::Version> newest;
+  for (const auto& node : playbook::members_of(state.steps)) {
+    const auto text = state.version_before(node);
+    const auto version = nats::Version::parse(text);
+    if (version && text != state.release && (!newest || *newest < *version)) newest = *version;
+  }
+  return newest ? newest->text() : "";
+}
+
+void set_direction(RunRecord& record, const RunState& state) {
+  const auto& earlier = state.predecessor;
+  if (state.request == ControlRequest::rollback ||
+      (state.failed && state.failure.response == Response::roll_back)) {
+    record.direction = Direction::rollback;
+    record.previous_release = find_previous_release(state);
+  } else if (!playbook::file_source_of(state.steps).restores.empty()) {
+    record.direction = Direction::rollback;
+  } else if (earlier && earlier->is_rolling_back() && earlier->previous_release == state.release &&
+             playbook::release_change_of(state.steps) != playbook::ReleaseChange::none) {
+    // This run finishes the rollback of another one.
+    record.direction = Direction::rollback;
+    record.release = earlier->release;
+    record.previous_release = earlier->previous_release;
+  }
+}
+
 }  // namespace
 
 const Step* RunState::find(const std::string& step) const {
@@ -395,6 +425,7 @@ RunRecord record_of(const RunState& state) {
                    .undo = state.undo,
                    .scaled = state.scaled,
                    .unlisted_groups = earlier.unlisted_groups};
+  set_direction(record, state);
   if (state.paused_run) record.paused_run = std::make_shared<const RunRecord>(*state.paused_run);
 
   if (earlier.playbook == state.playbook) record.server_ids = earlier.server_ids;

@@ -7,6 +7,7 @@
 #include "platform/kubernetes/kubernetes_executor.h"
 #include "tests/scenario/simulation/controller.h"
 #include "tests/support/temp_dir.h"
+#include "tests/unit/formats/released.h"
 
 #include <doctest/doctest.h>
 
@@ -155,6 +156,17 @@ struct ManagedSet {
     annotations.set("natsctl/run", Json::object({{"record", to_json(record)}}).dump());
   }
 
+  // Replaces the status with one that the controller of an earlier release has written.
+  void load_status(const std::string& commit, const std::string& name) {
+    annotations = released::read_json(commit, "annotations/" + name + ".json");
+  }
+
+  // Gives a new controller time for several attempts.
+  void settle() {
+    for (int pass = 0; pass < 4; ++pass)
+      step(10min);
+  }
+
   bool reports(const std::string& text) const {
     return annotations["natsctl/reason"].text().find(text) != std::string::npos;
   }
@@ -251,6 +263,71 @@ struct ManagedSet {
 }  // namespace
 
 TEST_SUITE("reconciler") {
+  TEST_CASE("reconciler: a status of an earlier release keeps its effect") {
+    for (const std::string commit : released::kCommits) {
+      CAPTURE(commit);
+      {
+        ManagedSet set;
+        set.load_status(commit, "current");
+        set.settle();
+        CHECK(set.state() == "Current");
+        CHECK(set.runs.empty());
+      }
+      {
+        ManagedSet set;
+        set.load_status(commit, "refused");
+        set.revision = "2.14.5";
+        set.step();
+        CHECK(set.state() == "Refused");
+      }
+      ManagedSet set;
+      set.load_status(commit, "failed");
+      set.leave_record("nats-2/wait");
+      set.revision = "2.14.5";
+      set.settle();
+      CHECK(set.state() == "Failed");
+      CHECK(set.reports("nats-2 has no routes"));
+      CHECK(set.runs.empty());
+
+      // Another accepted risk starts a run, but does not accept the failure for the operator.
+      set.annotations.set("natsctl/accept", "config-edited");
+      set.settle();
+      CHECK(set.runs.at(0).has("--accept=config-edited"));
+    }
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a lockout of the first release holds later changes") {
+    load_status("ae66992d", "lockout");
+    leave_record("nats-2/wait");
+    revision = "2.14.4-c";
+    settle();
+    CHECK(state() == "Failed");
+    CHECK(runs.empty());
+    SUBCASE("until it is reverted") {
+      revision = "2.14.4";
+      settle();
+      annotations.set("natsctl/run", Json());
+      end_run(run::Reason::succeeded);
+      settle();
+      revision = "2.14.4-d";
+    }
+    SUBCASE("until it is accepted") {
+      annotations.set("natsctl/accept", "disruptive-config-change:authorization");
+    }
+    settle();
+    CHECK(state() == "RollingOut");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: the history of a newer controller is left alone") {
+    const std::string history = R"({"format":99})";
+    annotations.set("natsctl/history", history);
+    revision = "2.14.5";
+    settle();
+    CHECK(runs.empty());
+    CHECK(reports("Update the controller"));
+    CHECK(annotations["natsctl/history"].text() == history);
+  }
+
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: a new config or certificate is reloaded once") {
     SUBCASE("config") {
       revision += "-b";

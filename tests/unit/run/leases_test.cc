@@ -188,7 +188,7 @@ TEST_CASE("a record that natsctl would not write is refused, until --take-over d
     return base::Json::object({{"format", 1}, {"record", to_json(record)}}).dump();
   };
   for (const auto& text : {std::string("x"),
-                           std::string(R"({"format":2})"),
+                           std::string(R"({"format":99})"),
                            with(record_with_groups(0, 0)),
                            with(record_with_groups(0, 5))}) {
     RunnerFixture fixture;

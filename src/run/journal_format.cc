@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/journal_format.h"
+
+#include <array>
+
+namespace run {
+
+namespace {
+
+// Format 1 added the evidence and the response to `step_failed`. A failure without them is no
+// evidence against the change, so a resumed run examines the servers again.
+void migrate_to_format_1(base::Json& event) {
+  if (event["event"].text() != "step_failed" || event["data"].find("response")) return;
+  event.set("data",
+            base::Json::object(
+                {{"evidence", "none"}, {"progress", "incomplete"}, {"response", "pause"}}));
+}
+
+// Format 2 added the direction to the run records in `run_started`. record_from_json() reads both.
+void migrate_to_format_2(base::Json&) {}
+
+// Each entry converts the format that is its index to the next one.
+constexpr std::array kMigrations = {migrate_to_format_1, migrate_to_format_2};
+static_assert(kMigrations.size() == kJournalFormat, "each format needs a migration");
+
+}  // namespace
+
+base::Json migrate_event(base::Json event, std::int64_t format) {
+  for (auto from = static_cast<std::size_t>(format); from < kMigrations.size(); ++from)
+    kMigrations.at(from)(event);
+  return event;
+}
+
+}  // namespace run

@@ -1,0 +1,1 @@
+tests(formats_tests DEPENDS controller rehearsal run test_support)
