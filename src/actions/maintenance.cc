@@ -7,7 +7,9 @@
 #include "actions/jetstream/lost_raft_responses.h"
 #include "actions/step_down.h"
 #include "base/files.h"
+#include "base/lease_check.h"
 #include "base/shell.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 #include "checks/host_checks.h"
 #include "platform/last_output.h"
@@ -101,11 +103,13 @@ StepResult run_commands(Context& context) {
   if (const auto command = expand_placeholders(step.argument(playbook::kRunLocal), step);
       !command.empty()) {
     TRY(clear_machine_of_temp_node(context));
-    const auto result = base::run_command(
-        {.argv = {"/bin/sh", "-c", command},
+    TRY(base::confirm_lease());
+    const auto result = base::run_command(base::operator_command(
+        command,
+        {.argv = {},
          .timeout = kMaintenanceTimeout,
          .environment = {{"NATSCTL_NODE", node->name}, {"NATSCTL_RUN", context.run_id}},
-         .progress = "waiting for `" + command + "`"});
+         .progress = "waiting for `" + command + "`"}));
     TRY(check_exit_status(command, "this host", result));
   }
   if (const auto command = expand_placeholders(step.argument(playbook::kRun), step);

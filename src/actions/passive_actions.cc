@@ -4,7 +4,9 @@
 #include "actions/common/manual_commands.h"
 #include "actions/jetstream/replicas.h"
 #include "base/contains.h"
+#include "base/lease_check.h"
 #include "base/process.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "gates/conditions.h"
@@ -140,9 +142,13 @@ constexpr base::nanoseconds kHookTimeout = std::chrono::minutes(10);
 Result<void> run_hook(Context& context) {
   const auto text = context.step.argument("command");
   if (text.empty()) return Error(ErrorCode::invalid, "run-command has no `command`");
-  base::Command command{{"/bin/sh", "-c", text}, kHookTimeout};
-  command.environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}};
-  command.progress = "waiting for the command to finish";
+  const auto command = base::operator_command(
+      text,
+      {.argv = {},
+       .timeout = kHookTimeout,
+       .environment = {{"NATSCTL_NODE", context.step.node}, {"NATSCTL_RUN", context.run_id}},
+       .progress = "waiting for the command to finish"});
+  TRY(base::confirm_lease());
   const auto outcome = TRY(base::run_command(command));
   if (outcome.ok()) return {};
   return Error(

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/piped_process.h"
 #include "base/redact.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 #include "base/wait.h"
 
@@ -52,11 +53,17 @@ Strings environment_with(const std::vector<std::pair<std::string, std::string>>&
   Strings environment;
   for (char** entry = environ; *entry; ++entry)
     environment.emplace_back(*entry);
-  for (const auto& [name, value] : variables) {
+  const auto set = [&](const std::string& name, const std::optional<std::string>& value) {
     const auto assignment = name + "=";
     std::erase_if(environment, [&](const auto& entry) { return entry.starts_with(assignment); });
-    environment.push_back(assignment + value);
+    if (value) environment.push_back(assignment + *value);
+  };
+  if (const auto surroundings = ScopedEntry<Surroundings>::newest()) {
+    for (const auto& [name, value] : surroundings->variables)
+      set(name, value);
   }
+  for (const auto& [name, value] : variables)
+    set(name, value);
   return environment;
 }
 
@@ -86,15 +93,17 @@ struct Launch {
 // which makes every page of natsctl's heap fault again after each command.
 Result<int> spawn(const Launch& child) {
   if (child.argv.empty()) return Error(ErrorCode::invalid, "empty command line");
+  const auto surroundings = ScopedEntry<Surroundings>::newest();
+  const auto& directory =
+      child.directory.empty() && surroundings ? surroundings->directory : child.directory;
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
-  int failure = std::max({::posix_spawn_file_actions_adddup2(&files, child.input, STDIN_FILENO),
-                          ::posix_spawn_file_actions_adddup2(&files, child.output, STDOUT_FILENO),
-                          ::posix_spawn_file_actions_adddup2(&files, child.errors, STDERR_FILENO),
-                          ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1),
-                          child.directory.empty() ? 0
-                                                  : ::posix_spawn_file_actions_addchdir_np(
-                                                        &files, child.directory.c_str())});
+  int failure = std::max(
+      {::posix_spawn_file_actions_adddup2(&files, child.input, STDIN_FILENO),
+       ::posix_spawn_file_actions_adddup2(&files, child.output, STDOUT_FILENO),
+       ::posix_spawn_file_actions_adddup2(&files, child.errors, STDERR_FILENO),
+       ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1),
+       directory.empty() ? 0 : ::posix_spawn_file_actions_addchdir_np(&files, directory.c_str())});
 
   // Reset the signals that natsctl blocks or ignores; see base/interrupt.h.
   posix_spawnattr_t attributes;

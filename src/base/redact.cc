@@ -13,13 +13,6 @@ namespace {
 
 constexpr const char* kRedacted = "...";
 
-bool names_secret(std::string_view name) {
-  constexpr std::array kParts = {"pass", "pwd", "token", "auth", "secret", "seed", "key", "jwt"};
-  const auto lowered = lower(name);
-  return std::ranges::any_of(
-      kParts, [&](const char* part) { return lowered.find(part) != std::string::npos; });
-}
-
 std::string redacted_word(const std::string& word) {
   // There is no way to know which part of a script or document is secret.
   if (word.find_first_of(" \t\r\n\"'{$;") != std::string::npos) return kRedacted;
@@ -93,6 +86,13 @@ std::string redact_urls_in(std::string_view line) {
 }
 
 }  // namespace
+
+bool names_secret(std::string_view name) {
+  constexpr std::array kParts = {"pass", "pwd", "token", "auth", "secret", "seed", "key", "jwt"};
+  const auto lowered = lower(name);
+  return std::ranges::any_of(
+      kParts, [&](const char* part) { return lowered.find(part) != std::string::npos; });
+}
 
 std::string redacted_url(std::string_view url) {
   std::string text(url);

@@ -8,6 +8,9 @@
 // Removes potential secrets from text before it is logged (I21).
 namespace base {
 
+// Returns whether the name of an option or a variable suggests that its value is a secret.
+bool names_secret(std::string_view name);
+
 // Removes the credentials and the query: https://ann:secret@host/a?sig=1 -> https://...@host/a?...
 std::string redacted_url(std::string_view url);
 

@@ -46,6 +46,21 @@ int fail_to_read(const Settings& settings, const base::Error& error) {
                       error.what);
 }
 
+// The plan of a stored run, and the cluster in which it began.
+struct ReopenedRun {
+  plan::Plan plan = {};
+  std::shared_ptr<Target> target = {};  // null after an error, which has been printed
+  int exit_code = run::kUsageError;
+};
+
+ReopenedRun reopen_run(const Settings& settings, const run::RunState& state) {
+  auto plan = load_plan_of_run(settings.store(), state);
+  if (!plan || !add_acceptances_of_file(settings, *plan, state) || !has_required_tools(*plan))
+    return {};
+  auto [target, exit_code] = Target::restore(settings, state.run, *plan);
+  return {.plan = *std::move(plan), .target = std::move(target), .exit_code = exit_code};
+}
+
 // Sends a control request to the natsctl process that executes the run.
 int send_and_confirm(const run::RunStore& store,
                      const run::RunState& state,
@@ -119,7 +134,8 @@ std::optional<int> review_rollback(Session& session,
   }
 
   const auto overview =
-      output::overview_of_rollback(state, session.poller->cached(), settings.terminal());
+      output::overview_of_rollback(state, session.poller->cached(), settings.terminal()) +
+      overview_of_target(session);
   if (options.dry_run) {
     if (is_text) output::print(overview + "\n");
     return print_verdict(settings, found, session.plan.policy.accept);
@@ -138,8 +154,10 @@ int undo_by_new_run(const Settings& settings,
                     const ControlOptions& options) {
   auto source = operation_for(state.steps).undo(state);
   if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
-  auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
-  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
+  auto reopened = reopen_run(settings, state);
+  if (!reopened.target) return reopened.exit_code;
+  source->target = std::move(reopened.target);
+  auto& plan = source->of_run = std::move(reopened.plan);
   // Do not reuse these acceptances: a rollback changes the same keys, but with different effects.
   std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
     return findings::id_of(entry) == plan::kConfigChangeRisk ||
@@ -190,13 +208,12 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
                         fmt::format("run {} has already finished: {}", *run, state.message));
   }
 
-  auto plan = load_plan_of_run(store, state);
-  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  if (!has_required_tools(*plan)) return run::kUsageError;
+  auto reopened = reopen_run(settings, state);
+  if (!reopened.target) return reopened.exit_code;
 
   RunSummary summary;
   {  // the session stops polling at the end of this scope
-    Session session(settings, *std::move(plan));
+    Session session(settings, std::move(reopened.plan), std::move(reopened.target));
     // On failure, the already staged releases are enough. A recovery restart installs nothing.
     if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
     MonitoringProxy proxy(session);
@@ -225,10 +242,9 @@ int send_or_execute(const Settings& settings,
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
 
-  auto plan = load_plan_of_run(store, state);
-  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  if (!has_required_tools(*plan)) return run::kUsageError;
-  Session session(settings, *std::move(plan));
+  auto reopened = reopen_run(settings, state);
+  if (!reopened.target) return reopened.exit_code;
+  Session session(settings, std::move(reopened.plan), std::move(reopened.target));
   MonitoringProxy proxy(session);
   if (!is_running && !options.dry_run) {
     if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;

@@ -170,8 +170,9 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
     return run::kSuccess;
   }
 
-  const auto* question =
-      "A client that does not reconnect stays offline. Close one connection per application?";
+  const auto question = "A client that does not reconnect stays offline. " +
+                        with_target("Close one connection per application", session->target()) +
+                        "?";
   if (const int code = options.yes ? run::kSuccess : output::ask_to_confirm(question)) return code;
   if (!session->poller->system() && !session->complete_releases(release::ReleaseFor::temp_node))
     return run::kRefused;

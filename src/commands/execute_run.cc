@@ -55,10 +55,14 @@ run::RunStarted first_event(const Session& session,
                             const NewRun& new_run,
                             const std::string& plan_text) {
   const auto& plan = session.plan;
+  // A command that natsctl suggests later must not follow kubectl's current context.
+  const auto explicit_options = [&](const std::vector<std::string>& arguments) {
+    return session.target() ? session.target()->with_explicit_options(arguments) : arguments;
+  };
   run::RunStarted started{.natsctl = std::string(base::kNatsctlVersion),
                           .command = new_run.command,
-                          .arguments = session.settings.arguments,
-                          .cluster_arguments = session.settings.cluster_arguments,
+                          .arguments = explicit_options(session.settings.arguments),
+                          .cluster_arguments = explicit_options(session.settings.cluster_arguments),
                           .state_dir = session.settings.state_dir_option(),
                           .host = base::host_name(),
                           .user = base::user_at_host(),
@@ -119,6 +123,7 @@ run::RunnerOptions runner_options(Session& session,
   result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
   result.deadline = stops.deadline();
   result.user = base::user_at_host();
+  result.target = with_target("", session.target());
   result.lease = lease_options(active_run.run, options.take_over);
   result.signal = session.settings.graceful();
 
@@ -411,6 +416,22 @@ RunSummary run_steps(Session& session,
           .time_left = time_until(stops.deadline(), *session.clock)};
 }
 
+// Adds what only the steps and the options of a run reveal.
+void complete_target(Session& session, const playbook::Steps& steps, const RunOptions& options) {
+  auto* target = session.target();
+  if (target == nullptr) return;
+  std::vector<std::string> nodes;
+  for (const auto* list : {&session.plan.nodes, &session.plan.excluded_nodes}) {
+    for (const auto& node : *list) {
+      if (session.executors.contains(node.name)) nodes.push_back(node.name);
+    }
+  }
+  target->locate(session.plan, nodes);
+  auto commands = local_commands_of(steps);
+  commands.push_back(options.hold_while);
+  target->add_commands(session.plan, std::move(commands));
+}
+
 Result<ActiveRun> acquire_state_lock(const Settings& settings) {
   auto store = settings.store();
   auto holder = fmt::format("natsctl {}, process {}", settings.command, ::getpid());
@@ -461,6 +482,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   auto active_run = acquire_state_lock(session.settings);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
 
+  complete_target(session, new_run.steps, options);
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
   auto& release = session.plan.release;
   if (release.sha256.empty()) {
@@ -474,6 +496,8 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   const auto create_journal = [&]() -> Result<run::Journal> {
     active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
+    if (const auto* target = session.target())
+      TRY(write_target(active_run->store, active_run->run, target->stored()));
     if (new_run.target) {
       TRY(base::write_file(active_run->store.next_plan_of(active_run->run),
                            plan::write_plan(with_release(reusable, *new_run.target)),
@@ -520,6 +544,7 @@ RunSummary continue_run(Session& session,
   if (!journal)
     return fail_to_start(session.settings, run::Reason::journal_failed, journal.error().what);
   const auto steps = run::fold(journal->events()).steps;
+  if (auto* target = session.target()) target->add_commands(session.plan, {options.hold_while});
   return run_steps(session, *active_run, *journal, {steps, start}, options);
 }
 

@@ -76,8 +76,9 @@ int MonitoringProxy::open(bool is_confirmed) {
   const auto reason = name_unmonitored_members(session_.plan) + " no monitoring port.";
   if (is_confirmed) {
     output::print_error(reason + " Adding a temporary node for monitoring.");
-  } else if (const int exit_code =
-                 output::ask_to_confirm(reason + " Add a temporary node for monitoring?")) {
+  } else if (const int exit_code = output::ask_to_confirm(
+                 with_target(reason + " Add a temporary node for monitoring", session_.target()) +
+                 "?")) {
     return exit_code;
   }
 

@@ -13,6 +13,7 @@
 #include "playbook/replacement.h"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@
 // A short plan file has the location instead of the nodes, and its other keys apply to the
 // discovered plan.
 namespace commands {
+
+class Target;
 
 // The arguments shared by all cluster commands. An empty string means that the option was not
 // given.
@@ -52,6 +55,7 @@ struct PlanSource {
   discover::Purpose purpose = discover::Purpose::change;
   std::vector<std::string> backed_up = {};  // the nodes whose files a rollback restores
   std::optional<plan::Plan> of_run = {};    // plan of the run to undo; bypasses plan loading
+  std::shared_ptr<Target> target = {};      // of that run
   std::optional<plan::Plan> recorded = {};  // replaces the discovery of a short plan
   bool needs_release = false;               // a missing target version is an error
 

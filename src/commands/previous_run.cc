@@ -24,7 +24,9 @@ bool has_taken_effect(const run::RunState& state) {
   return run::changed_the_cluster(state) || state.succeeded();
 }
 
-std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan) {
+std::optional<run::RunState> find_previous_run(const run::RunStore& store,
+                                               const plan::Plan& plan,
+                                               const StoredTarget& target) {
   const auto runs = store.runs();
   if (runs.empty() || store.holder()) return {};
   for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
@@ -34,9 +36,18 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store, const
     if (state.command != "upgrade" || state.paused_run || !has_taken_effect(state)) continue;
     const auto previous = load_plan_of_run(store, state);
     if (previous && !share_a_server(plan, *previous)) continue;
+    if (const auto earlier = read_target(store, *id);
+        earlier && *earlier && !may_be_same_cluster(**earlier, target))
+      continue;
     return state;
   }
   return {};
+}
+
+std::optional<run::RunState> find_previous_run(const Session& session) {
+  const auto* target = session.target();
+  return find_previous_run(
+      session.settings.store(), session.plan, target ? target->stored() : StoredTarget());
 }
 
 base::Result<void> abandon_run(const Session& session,

@@ -17,7 +17,12 @@ bool has_taken_effect(const run::RunState& state);
 // Returns the most recent upgrade run that succeeded or changed any of the plan's servers, or
 // nullopt if there is none. Also returns nullopt while another natsctl process is executing a run;
 // the caller detects that case when it tries to lock the state directory.
-std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan);
+std::optional<run::RunState> find_previous_run(const Session& session);
+
+// The same for a plan whose nodes are at `target`.
+std::optional<run::RunState> find_previous_run(const run::RunStore& store,
+                                               const plan::Plan& plan,
+                                               const StoredTarget& target);
 
 // Marks a run as finished and taken over by `successor`, so that `natsctl runs` shows the takeover.
 base::Result<void> abandon_run(const Session& session,

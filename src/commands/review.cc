@@ -381,9 +381,10 @@ int require_rehearsal(const Settings& settings, const RehearsalResult& result) {
       settings.output, result.reason, is_shown ? "nothing was changed" : result.text);
 }
 
-int ask_question(const Settings& settings, const Confirmation& confirmation, std::size_t risks) {
-  const auto action =
-      confirmation.action + (risks == 0 ? "" : " and accept " + base::count_of(risks, "risk"));
+int ask_question(const Session& session, const Confirmation& confirmation, std::size_t risks) {
+  const auto& settings = session.settings;
+  const auto action = with_target(confirmation.action, session.target()) +
+                      (risks == 0 ? "" : " and accept " + base::count_of(risks, "risk"));
   const auto& time = confirmation.time_of_rehearsal;
   if (!time || settings.output != output::Output::text || !output::can_ask())
     return output::ask_to_confirm(action + "?");
@@ -423,10 +424,16 @@ int with_review(const Settings& settings,
 
 }  // namespace
 
+std::string overview_of_target(const Session& session) {
+  const auto* target = session.target();
+  return output::overview_row(
+      "target", target ? target->describe(kMaxNamedSubjects) : "", session.settings.terminal());
+}
+
 std::string overview_of(const Session& session, const Review& review, run::Approve approve) {
   const bool has_controller =
       !session.executors.at(review.plan.nodes.front().name)->describe_controller().empty();
-  return operation_for(review).overview(session, review) +
+  return operation_for(review).overview(session, review) + overview_of_target(session) +
          (has_controller
               ? output::wrap(
                     "The natsctl controller manages this StatefulSet. It waits for this "
@@ -582,7 +589,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
   }
   if (!confirmation.is_confirmed) {
     if (const int exit_code =
-            ask_question(settings, confirmation, ids_with(findings::Severity::risk, open).size()))
+            ask_question(session, confirmation, ids_with(findings::Severity::risk, open).size()))
       return exit_code;
   }
 

@@ -60,6 +60,9 @@ Review review_cluster(const Session& session,
 // Returns the overview that precedes the findings and the confirmation prompt.
 std::string overview_of(const Session& session, const Review& review, run::Approve approve);
 
+// Returns the row of an overview that says where the servers are; empty for local processes.
+std::string overview_of_target(const Session& session);
+
 // Checks that everything named in the command-line options, such as a server to remove, exists in
 // the cluster. Returns 0 if so; otherwise prints an error and returns the exit code.
 int verify_names(const Session& session, const Review& review);

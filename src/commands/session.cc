@@ -53,8 +53,11 @@ void keep_running_release(Session& session) {
 
 }  // namespace
 
-Session::Session(const Settings& options, plan::Plan initial_plan)
-    : settings(options), clock(&base::current_clock()), plan(std::move(initial_plan)) {
+Session::Session(const Settings& options, plan::Plan initial_plan, std::shared_ptr<Target> target)
+    : target_(std::move(target)),
+      settings(options),
+      clock(&base::current_clock()),
+      plan(std::move(initial_plan)) {
   override_credentials(plan, settings);
   plan.policy.accept.add_all(settings.accept.entries);
 
@@ -119,7 +122,12 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   if (!loaded.plan) return {.exit_code = loaded.exit_code};
   if (needs == Needs::executors && !has_required_tools(*loaded.plan))
     return {.exit_code = run::kUsageError};
-  auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
+  auto target = source.target;
+  if (needs == Needs::executors && !target) {
+    target = Target::resolve(*loaded.plan);
+    target->add_commands(*loaded.plan, {source.maintenance.run_local});
+  }
+  auto session = std::make_unique<Session>(settings, *std::move(loaded.plan), std::move(target));
   session->found_down = std::move(loaded.down);
   session->missing = std::move(loaded.missing);
   session->source = source;

@@ -5,6 +5,7 @@
 #include "cluster/io/poller.h"
 #include "commands/plan_source.h"
 #include "commands/settings.h"
+#include "commands/target.h"
 #include "platform/executor.h"
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
@@ -26,6 +27,7 @@ release::DownloadOptions download_options();
 // Holds what a command needs to work with a cluster: the plan, an executor that controls each
 // server, and a poller for the monitoring endpoints.
 class Session {
+  std::shared_ptr<Target> target_;  // outlives the executors and the poller
   std::shared_ptr<platform::Executors> shared_executors_ = std::make_shared<platform::Executors>();
 
  public:
@@ -43,7 +45,10 @@ class Session {
   std::vector<discover::MissingServer> missing;  // see LoadedPlan
   std::set<std::string> recovered;  // servers that the command has restarted in runs of their own
 
-  Session(const Settings& options, plan::Plan initial_plan);
+  Session(const Settings& options, plan::Plan initial_plan, std::shared_ptr<Target> target = {});
+
+  // Returns null if the session only monitors its cluster, or has started that cluster itself.
+  Target* target() const { return target_.get(); }
 
   // Returns a copy of this session that uses `variant` as its plan, for example to target an
   // intermediate version. Both sessions share the same connections.

@@ -207,7 +207,9 @@ int complete_last_restart(Session& session,
   const auto& node = record.node_in_progress;
   output::print_error(
       fmt::format("{} is down; it was being restarted by {}", node, describe_run(record)));
-  if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
+  if (const int exit_code =
+          yes ? run::kSuccess
+              : output::ask_to_confirm(with_target("Start " + node, session.target()) + "?"))
     return exit_code;
 
   NewRun start;

@@ -63,7 +63,7 @@ bool changes_anything(const playbook::Steps& steps) {
 
 // Executes the new run, which may repeat or take over a run of this state directory.
 RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOptions& options) {
-  const auto previous = find_previous_run(session.settings.store(), session.plan);
+  const auto previous = find_previous_run(session);
   if (previous && !new_run.paused_run && !previous->succeeded() &&
       previous->release == session.plan.release.version)
     new_run.repeats = previous->run;
@@ -421,7 +421,10 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {
   const auto next = load_next_hop_plan(settings, state);
-  const auto previous = next ? find_previous_run(settings.store(), *next) : std::nullopt;
+  if (!next) return false;
+  const auto target = read_target(settings.store(), state.run);
+  const auto previous = find_previous_run(
+      settings.store(), *next, target ? target->value_or(StoredTarget()) : StoredTarget());
   return previous && previous->run == state.run;
 }
 
@@ -442,7 +445,9 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     auto of_path = settings;
     of_path.arguments = state.arguments;
     of_path.cluster_arguments = state.cluster_arguments;
-    Session session(of_path, *std::move(next));
+    auto [target, refusal] = Target::restore(settings, state.run, *next);
+    if (!target) return refusal;
+    Session session(of_path, *std::move(next), std::move(target));
     MonitoringProxy proxy(session);
     if (const int exit_code = proxy.open(true)) return exit_code;
     if (const auto reason = wait_for_log_compaction(session, state, last.time_left))

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/box.h"
 #include "base/injected.h"
+#include "base/lease_check.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -12,6 +13,7 @@
 #include "nats/url.h"
 #include "net/certificate.h"
 #include "net/certificate_authority.h"
+#include "net/changing_requests.h"
 #include "net/dialer.h"
 #include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
@@ -490,6 +492,7 @@ Result<void> LibnatsConnection::subscribe(const std::string& subject,
 Result<Message> NatsConnection::request(const std::string& subject,
                                         std::string_view data,
                                         base::nanoseconds timeout) {
+  if (is_changing_request(subject)) TRY(base::confirm_lease());
   auto responses = TRY(request_many(subject, data, 1, timeout));
   if (responses.empty()) return libnats_error(NATS_TIMEOUT, "request to " + subject);
   return std::move(responses.front());

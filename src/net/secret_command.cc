@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "base/process.h"
 #include "base/redact.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 
 #include <utility>
@@ -34,9 +35,9 @@ std::string quote_errors(std::string errors, const std::string& secrets) {
 base::Result<std::string> SecretCommand::run() const {
   using base::Error;
   using base::ErrorCode;
-  const auto outcome = base::run_command({.argv = {"/bin/sh", "-c", command_},
-                                          .separate_stderr = true,
-                                          .logged_as = "the command that prints a secret"});
+  const auto outcome = base::run_command(base::operator_command(
+      command_,
+      {.argv = {}, .separate_stderr = true, .logged_as = "the command that prints a secret"}));
   if (!outcome)
     return Error(outcome.error().code, fmt::format("command `{}` did not finish", command_));
   if (!outcome->ok()) {

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/ssh_command.h"
 
+#include "base/base64.h"
+#include "base/box.h"
 #include "base/environment.h"
+#include "net/ssh_target.h"
 
-#include <atomic>
+#include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <mutex>
 
 #include <fmt/core.h>
 #include <sys/stat.h>
@@ -34,19 +39,57 @@ plan::fs::path socket_directory() {
   return make_private_directory(fallback) ? fallback : "";
 }
 
+// Returns the socket of the shared connection; empty if there is none. No token of ControlPath covers
+// everything that selects a host: %C ignores ProxyCommand, for example.
+plan::fs::path control_path(const plan::ExecutorSpec& spec) {
+  static std::mutex mutex;
+  static std::map<std::pair<std::string, plan::fs::path>, plan::fs::path> sockets;
+  const std::lock_guard lock(mutex);
+  auto& socket = sockets[{spec.host, spec.ssh_config}];
+  if (!socket.empty()) return socket;
+  if (const auto file = private_file("ssh")) socket = *file;
+  return socket;
+}
+
+// Returns the options that undo edits of the ssh config since the target was pinned. They are not
+// passed needlessly, because an explicit HostName or User changes which Match blocks apply.
+std::vector<std::string> options_to_restore(const plan::ExecutorSpec& spec,
+                                            const SshSettings& pinned) {
+  const auto current = pinned.empty() ? pinned : read_ssh_settings(spec);
+  if (!current || *current == pinned) return {};
+  std::vector<std::string> options;
+  for (const auto& [name, value] : pinned)
+    options.push_back(fmt::format("{}={}", name, value));
+  if (!pinned.contains("ProxyJump") && !pinned.contains("ProxyCommand"))
+    options.emplace_back("ProxyCommand=none");
+  if (!pinned.contains("HostKeyAlias") && current->contains("HostKeyAlias")) {
+    const auto& host = pinned.at("HostName");
+    const auto& port = pinned.at("Port");
+    options.push_back("HostKeyAlias=" + (port == "22" ? host : fmt::format("[{}]:{}", host, port)));
+  }
+  return options;
+}
+
 }  // namespace
 
-base::Result<plan::fs::path> private_socket() {
-  static std::atomic<int> count = 0;
+// The name is random, because a shared connection's socket outlives natsctl, and PIDs recur.
+base::Result<plan::fs::path> private_file(std::string_view kind) {
+  constexpr std::size_t kNameBytes = 9;
   const auto directory = socket_directory();
-  if (!directory.empty()) return directory / fmt::format("socket-{}-{}", ::getpid(), ++count);
+  if (!directory.empty())
+    return directory /
+           fmt::format("{}-{}", kind, base::to_base64url(base::random_bytes(kNameBytes)));
   return base::Error(base::ErrorCode::io,
-                     "no private directory is available for the tunnel socket; set XDG_RUNTIME_DIR "
+                     "no private directory is available for natsctl's sockets; set XDG_RUNTIME_DIR "
                      "to a directory that you own");
 }
 
-std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection) {
+std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec,
+                                     Connection connection,
+                                     const std::string& line,
+                                     const std::vector<std::string>& options) {
   std::vector<std::string> result = {"ssh", "-T"};
+  result.insert(result.end(), options.begin(), options.end());
   if (!spec.ssh_config.empty()) {
     result.emplace_back("-F");
     result.push_back(spec.ssh_config.string());
@@ -62,16 +105,21 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
   };
   if (connection != Connection::shared) {
     settings.emplace_back("ControlPath=none");
-  } else if (const auto directory = socket_directory(); !directory.empty()) {
+  } else if (const auto socket = control_path(spec); !socket.empty()) {
     settings.emplace_back("ControlMaster=auto");
-    settings.push_back("ControlPath=" + (directory / "%C").string());
+    settings.push_back("ControlPath=" + socket.string());
     settings.push_back(std::string("ControlPersist=") + kConnectionPersistence);
   }
+  const auto target = pinned_ssh_target(spec).value_or(SshTarget());
+  std::ranges::move(options_to_restore(spec, target.settings), std::back_inserter(settings));
 
   for (auto& setting : settings) {
     result.emplace_back("-o");
     result.push_back(std::move(setting));
   }
+  const auto& machine = target.machine.id;
+  result.insert(result.end(),
+                {"--", spec.host, machine.empty() ? line : guard_command_line(machine, line)});
   return result;
 }
 

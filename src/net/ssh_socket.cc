@@ -57,7 +57,7 @@ std::shared_ptr<SshSocket> SshSocket::to(const plan::ExecutorSpec& spec,
 SshSocket::SshSocket(plan::ExecutorSpec spec, std::string destination)
     : spec_(std::move(spec)),
       destination_(std::move(destination)),
-      local_path_(path_or_none(private_socket())) {}
+      local_path_(path_or_none(private_file("socket"))) {}
 
 SshSocket::~SshSocket() {
   ssh_.reset();
@@ -69,20 +69,14 @@ Result<void> SshSocket::open() {
   const std::lock_guard guard(mutex_);
   if (ssh_ && ssh_->is_alive()) return {};
   ssh_.reset();
-  if (local_path_.empty()) TRY(private_socket());  // reports why there is no path
+  if (local_path_.empty()) TRY(private_file("socket"));  // reports why there is no path
 
-  auto argv = ssh_command(spec_, Connection::separate);
   const auto forward = local_path_.string() + ":" + destination_;
-  argv.insert(argv.end(),
-              {"-o",
-               "ExitOnForwardFailure=yes",
-               "-o",
-               "StreamLocalBindUnlink=yes",
-               "-L",
-               forward,
-               "--",
-               spec_.host,
-               base::shell_line({"sh", "-c", remote_command(destination_)})});
+  const auto argv = ssh_command(
+      spec_,
+      Connection::separate,
+      base::shell_line({"sh", "-c", remote_command(destination_)}),
+      {"-o", "ExitOnForwardFailure=yes", "-o", "StreamLocalBindUnlink=yes", "-L", forward});
 
   // Disable keep_alive, because renewing a lease may need this socket, whose mutex is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});

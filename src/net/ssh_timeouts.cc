@@ -9,6 +9,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 
 namespace net {
 
@@ -25,6 +26,8 @@ struct Outage {
 struct Timeouts {
   std::mutex mutex;
   std::map<std::string, Outage> by_host;
+  std::set<std::string> disconnected;  // hosts that have not responded since a session was lost
+  int reconnections = 0;
 };
 
 Timeouts& all_timeouts() {
@@ -64,11 +67,23 @@ void record_ssh_response(const std::string& host) {
   all.by_host.erase(host);
 }
 
+void record_ssh_session(const std::string& host, SshSession session) {
+  auto& all = all_timeouts();
+  const std::lock_guard guard(all.mutex);
+  if (session == SshSession::lost) all.disconnected.insert(host);
+  if (session == SshSession::completed && all.disconnected.erase(host) > 0) ++all.reconnections;
+}
+
+int count_ssh_reconnections() {
+  auto& all = all_timeouts();
+  const std::lock_guard guard(all.mutex);
+  return all.reconnections;
+}
+
 base::Result<void> probe_after_ssh_timeout(const plan::ExecutorSpec& spec) {
   if (!has_ssh_timed_out(spec.host)) return {};
   base::Command probe;
-  probe.argv = ssh_command(spec, Connection::probe);
-  probe.argv.insert(probe.argv.end(), {"--", spec.host, "true"});
+  probe.argv = ssh_command(spec, Connection::probe, "true");
   probe.logged_as = "ssh " + spec.host + " true";
   probe.separate_stderr = true;
   const auto result = TRY(base::run_command(probe));

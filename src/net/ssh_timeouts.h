@@ -18,6 +18,12 @@ void record_ssh_failure(const std::string& host, const std::string& errors);
 
 void record_ssh_response(const std::string& host);
 
+// Records how a command ended. count_ssh_reconnections() returns how often a host has completed a
+// command after it had lost one, which is then worth repeating.
+enum class SshSession { completed, lost };
+void record_ssh_session(const std::string& host, SshSession session);
+int count_ssh_reconnections();
+
 // Tries briefly to connect to a host for which has_ssh_timed_out() holds, and returns the error if it
 // still does not respond. Succeeds without I/O for any other host. Bypasses the shared connection,
 // which hangs for a while after its host has died.

@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "net/remote_shell.h"
 #include "net/ssh_command.h"
+#include "net/ssh_target.h"
 #include "net/ssh_timeouts.h"
 #include "net/transport.h"
 
@@ -30,31 +31,36 @@ constexpr int kSshFailed = 255;  // Source: ssh(1), EXIT STATUS
 // A pool of idle remote shells. Thread-safe.
 class IdleShells {
  public:
-  using Argv = std::vector<std::string>;
+  // A shell that was started before the target was pinned has not proven its machine.
+  static std::string key_of(const plan::ExecutorSpec& spec) {
+    const auto machine = pinned_ssh_target(spec).value_or(SshTarget()).machine.id;
+    return base::shell_line({spec.host, spec.ssh_config.string(), machine});
+  }
 
-  // Returns an idle shell that was started with `argv`, or starts a new one.
-  Result<std::unique_ptr<RemoteShell>> take(const Argv& argv) {
+  // Returns an idle shell on the host, or starts a new one. `key` is the result of key_of().
+  Result<std::unique_ptr<RemoteShell>> take(const std::string& key,
+                                            const plan::ExecutorSpec& spec) {
     std::unique_lock lock(mutex_);
     shells_.remove_if([](const Entry& entry) { return !entry.second->is_ready(); });
-    const auto at = std::ranges::find(shells_, argv, &Entry::first);
+    const auto at = std::ranges::find(shells_, key, &Entry::first);
     if (at == shells_.end()) {
       lock.unlock();
-      return RemoteShell::start(argv);
+      return RemoteShell::start(ssh_command(spec, Connection::shared, "sh"));
     }
     auto shell = std::move(at->second);
     shells_.erase(at);
     return shell;
   }
 
-  void put(const Argv& argv, std::unique_ptr<RemoteShell> shell) {
+  void put(const std::string& key, std::unique_ptr<RemoteShell> shell) {
     if (!shell->is_ready()) return;
     const std::lock_guard lock(mutex_);
-    shells_.emplace_front(argv, std::move(shell));
+    shells_.emplace_front(key, std::move(shell));
     if (shells_.size() > kMaxShells) shells_.pop_back();
   }
 
  private:
-  using Entry = std::pair<Argv, std::unique_ptr<RemoteShell>>;
+  using Entry = std::pair<std::string, std::unique_ptr<RemoteShell>>;
   static constexpr std::size_t kMaxShells = 32;  // each takes a process and three descriptors
 
   std::mutex mutex_;
@@ -63,8 +69,7 @@ class IdleShells {
 
 class SshTransport final : public Transport {
  public:
-  explicit SshTransport(const plan::ExecutorSpec& spec)
-      : spec_(spec), options_(ssh_command(spec, Connection::shared)) {}
+  explicit SshTransport(plan::ExecutorSpec spec) : spec_(std::move(spec)) {}
 
   Result<base::CommandResult> run(const base::Command& command) override {
     TRY(probe_after_ssh_timeout(spec_));
@@ -77,21 +82,18 @@ class SshTransport final : public Transport {
     if (!result) return std::move(result).error().in(spec_.host);
     if (result->status == kSshFailed) {
       record_ssh_failure(spec_.host, result->errors);
-      return ssh_error(spec_.host, result->errors);
+      auto error = ssh_error(spec_.host, result->errors);
+      if (error.code == ErrorCode::timeout) record_ssh_session(spec_.host, SshSession::lost);
+      return error;
     }
     record_ssh_response(spec_.host);
+    record_ssh_session(spec_.host, SshSession::completed);
     return result;
   }
 
   std::string host() const override { return spec_.host; }
 
  private:
-  std::vector<std::string> ssh_with(const std::string& line) const {
-    auto argv = options_;
-    argv.insert(argv.end(), {"--", spec_.host, line});
-    return argv;
-  }
-
   std::string logged(const base::Command& command) const {
     return fmt::format(
         "ssh {} {}",
@@ -102,13 +104,13 @@ class SshTransport final : public Transport {
   Result<base::CommandResult> run_in_kept_shell(const base::Command& command) const {
     static IdleShells idle;
     TRY(base::check_canceled());
-    const auto argv = ssh_with("sh");
+    const auto key = IdleShells::key_of(spec_);
     const auto shown = logged(command);
     base::log::debug("run {}", shown);
     const auto started = base::current_clock().now();
-    auto shell = TRY(idle.take(argv));
+    auto shell = TRY(idle.take(key, spec_));
     auto result = shell->run(command);
-    idle.put(argv, std::move(shell));
+    idle.put(key, std::move(shell));
     base::log::info("{} after {}: {}",
                     result ? fmt::format("exit status {}", result->status) : "no exit status",
                     base::format_duration(base::current_clock().now() - started),
@@ -118,13 +120,12 @@ class SshTransport final : public Transport {
 
   Result<base::CommandResult> run_in_own_session(base::Command command) const {
     command.logged_as = logged(command);
-    command.argv = ssh_with(base::shell_line(command.argv));
+    command.argv = ssh_command(spec_, Connection::shared, base::shell_line(command.argv));
     command.separate_stderr = true;
     return base::run_command(command);
   }
 
   plan::ExecutorSpec spec_;
-  std::vector<std::string> options_;
 };
 
 // An error message of ssh, its meaning, a remedy, and a code that shows whether a retry may help.
@@ -136,6 +137,10 @@ struct SshFailure {
 };
 
 constexpr auto kSshFailures = std::to_array<SshFailure>({
+    {kOtherMachine,
+     "the name no longer leads to the machine that was confirmed",
+     "check your ssh config, VPN and jump host; if the machine was reinstalled, start a new run",
+     ErrorCode::refused},
     {"REMOTE HOST IDENTIFICATION HAS CHANGED",
      "the host key has changed",
      "if the host was reinstalled, remove the old key (ssh-keygen -R) and connect once manually; "

@@ -29,13 +29,12 @@ constexpr base::nanoseconds kChannelTimeout = std::chrono::seconds(3);
 
 TunnelProcess::Program ssh_program(const plan::ExecutorSpec& spec) {
   const auto command = [spec](const plan::fs::path& socket) {
-    auto argv = ssh_command(spec, Connection::separate);
-    // ssh logs why a connection failed only at INFO level. The first value of an option wins.
-    argv.insert(argv.begin() + 1, {"-o", "LogLevel=INFO"});
     const auto script = fmt::format("echo {}; exec cat >/dev/null", kTunnelMarker);
-    argv.insert(argv.end(),
-                {"-D", socket.string(), "--", spec.host, base::shell_line({"sh", "-c", script})});
-    return argv;
+    // ssh logs why a connection failed only at INFO level.
+    return ssh_command(spec,
+                       Connection::separate,
+                       base::shell_line({"sh", "-c", script}),
+                       {"-o", "LogLevel=INFO", "-D", socket.string()});
   };
   const auto explain = [host = spec.host](const std::string& errors) {
     record_ssh_failure(host, errors);

@@ -57,7 +57,7 @@ void TunnelProcess::stop() {
 }
 
 Result<void> TunnelProcess::start() {
-  socket_ = TRY(private_socket());
+  socket_ = TRY(private_file("socket"));
   auto argv = program_.command(socket_);
   base::log::info("start {}", base::redacted_line(argv));
   argv.insert(argv.begin(), {"sh", "-c", kWatchedCommand, socket_.string()});

@@ -275,6 +275,12 @@ std::string overview_of_run(const plan::Plan& plan,
          row("caution", details.caution, terminal);
 }
 
+std::string overview_row(std::string_view label,
+                         const std::string& text,
+                         const Terminal& terminal) {
+  return row(label, text, terminal);
+}
+
 std::string overview_of_approval(run::Approve approve,
                                  const playbook::Steps& steps,
                                  const Terminal& terminal) {

@@ -39,6 +39,9 @@ std::string overview_of_run(const plan::Plan& plan,
                             const RunDetails& details,
                             const Terminal& terminal);
 
+// Returns a row that can follow any overview, or an empty string if `text` is empty.
+std::string overview_row(std::string_view label, const std::string& text, const Terminal& terminal);
+
 // Returns the row that follows any overview if the run will wait for approval.
 std::string overview_of_approval(run::Approve approve,
                                  const playbook::Steps& steps,

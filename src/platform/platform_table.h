@@ -4,6 +4,7 @@
 #include "net/dialer.h"
 #include "platform/discovery.h"
 #include "platform/executor.h"
+#include "platform/place.h"
 #include "platform/platform.h"
 #include "platform/runbook.h"
 
@@ -22,6 +23,7 @@ struct Platform {
   std::unique_ptr<Executor> (*make_executor)(const plan::Node& node) = nullptr;
   std::unique_ptr<Runbook> (*make_runbook)(const plan::Node& node,
                                            const plan::Release& release) = nullptr;
+  Place (*locate)(plan::ExecutorSpec& spec, const Place* earlier) = nullptr;  // see place.h
   // Returns the connection method, such as an ssh tunnel, for `host`, which is one of a node's host
   // names. An empty Route ID means a direct connection.
   net::Route (*route)(const plan::ExecutorSpec& spec, const std::string& host) = nullptr;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "platform/fence.h"
 
 #include <optional>
 #include <string>
@@ -37,6 +38,10 @@ class RecordStore {
   // ErrorCode::timeout, the write may or may not have been applied.
   virtual base::Result<std::optional<std::string>> replace(const std::string& revision,
                                                            const std::string& text) = 0;
+
+  // Returns the fence that permits changes at this store's place only while the document contains
+  // `mark`, or nullopt if changes cannot check that. No I/O.
+  virtual std::optional<Fence> fence(const std::string& /*mark*/) const { return std::nullopt; }
 };
 
 }  // namespace platform

@@ -111,10 +111,9 @@ class ServerControl {
   // for a new server. Read-only.
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
-  // Returns the server ID, as queried from the server's own host. Callers use it to detect a plan
-  // address that points to a different server (invariant I2). Returns an empty string if the server does not
-  // respond, or if the check is unnecessary because natsctl already connects from that host.
-  // Read-only.
+  // Returns the server ID, as queried through the connection that makes the changes. Callers use it to
+  // detect that they observe a different server (invariants I2 and I41). Returns an empty string if the
+  // server does not respond, or if natsctl observes it on the same host anyway. Read-only.
   virtual base::Result<std::string> ask_server_id() { return std::string(); }
 
   // Returns whether the process is running.

@@ -5,6 +5,7 @@
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/process.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "playbook/operation_type.h"
@@ -43,16 +44,19 @@ std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
 
 std::string approval_question(const std::string& done, const Execution& run) {
   if (done.empty())
-    return fmt::format("Nothing has been changed yet. Start the {}?",
-                       playbook::operation_of(run.state().steps).noun);
+    return fmt::format("Nothing has been changed yet. Start the {}{}?",
+                       playbook::operation_of(run.state().steps).noun,
+                       run.options.target);
   std::vector<std::string> nodes;
   for (const auto* step : run.state().remaining_steps()) {
     if (run.context.plan.is_member(step->node) && !base::contains(nodes, step->node))
       nodes.push_back(step->node);
   }
   if (run.state().controls.approve == Approve::each_node) nodes.resize(1);
-  return fmt::format(
-      "{} is done. Continue with {}?", done, base::first_few(nodes, kMaxNodesInQuestion));
+  return fmt::format("{} is done. Continue with {}{}?",
+                     done,
+                     base::first_few(nodes, kMaxNodesInQuestion),
+                     run.options.target);
 }
 
 // Returns ": " and the first line of the output, or nothing if there is none.
@@ -66,17 +70,16 @@ std::string quote_output(const std::string& output) {
 // continue.
 std::string hold_reason(const Execution& run, const std::string& node) {
   const auto& controls = run.state().controls;
+  auto command = base::operator_command(controls.hold_while,
+                                        {.argv = {},
+                                         .timeout = kHoldTimeout,
+                                         .environment = {{"NATSCTL_NODE", node}},
+                                         .logged_as = "the --hold-while command"});
   // A failed `cd` exits with 1 in some shells, which would let the run continue.
-  const auto result =
-      run.options.run_command({.argv = {"/bin/sh",
-                                        "-c",
-                                        R"(cd "$1" || exit 126; exec /bin/sh -c "$2")",
-                                        "sh",
-                                        controls.hold_directory,
-                                        controls.hold_while},
-                               .timeout = kHoldTimeout,
-                               .environment = {{"NATSCTL_NODE", node}},
-                               .logged_as = "the --hold-while command"});
+  const auto* in_directory = R"(cd "$0" || exit 126; exec "$@")";
+  command.argv.insert(command.argv.begin(),
+                      {"/bin/sh", "-c", in_directory, controls.hold_directory});
+  const auto result = run.options.run_command(command);
 
   if (!result && result.error().code == base::ErrorCode::timeout) {
     return "the --hold-while command did not finish within " + base::format_duration(kHoldTimeout);

@@ -11,6 +11,7 @@
 #include "gates/conditions.h"
 #include "net/dialer.h"
 #include "net/login_backoff.h"
+#include "net/ssh_timeouts.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -325,6 +326,7 @@ StepResult Execution::run_with_retries(const Step& step,
   for (int attempt = 1;; ++attempt) {
     TRY(check_no_crash(step));
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
+    const auto ssh_reconnections = net::count_ssh_reconnections();
 
     // If a restart may be in progress, continue even if the temporary node is not ready or fails.
     const bool is_restarting = state().phase_of(step.node) == NodePhase::restarting;
@@ -353,7 +355,10 @@ StepResult Execution::run_with_retries(const Step& step,
     }
 
     if (done || stop.stop_requested() || leases.conflict()) return done;
-    const bool has_reconnected = TRY(wait_for_connection(step, interruptions));
+    const bool has_reconnected = TRY(wait_for_connection(step, interruptions)) ||
+                                 (done.failure().error.code != ErrorCode::refused &&
+                                  done.failure().evidence == Evidence::none &&
+                                  net::count_ssh_reconnections() != ssh_reconnections);
     const bool was_disturbed =
         (has_reconnected && attempt < kMaxDisturbances) ||
         (may_repeat && (source.stop_requested() || find_lost_temp_node(step) != nullptr));

@@ -79,6 +79,7 @@ void Leases::for_each_copy(const std::function<void(Copy&)>& work) {
   for (const auto& copy : copies_)
     nodes.push_back(copy.node);
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const base::LeaseExemption exemption;
     work(*std::ranges::find(copies_, &node, &Copy::node));
   });
 }
@@ -207,6 +208,9 @@ Result<void> Leases::renew() {
       continue;
 
     renewed_ = now;
+    // A renewal that natsctl has slept through says nothing about the present.
+    confirmed_ = clock_.wall() - now < kRenewInterval ? clock_.wall() : now;
+    publish_fences();
     const auto failed = std::ranges::find_if(copies_, [](auto& copy) { return !copy.revision; });
     are_copies_current_ = failed == copies_.end();
     if (are_copies_current_) return {};
@@ -216,6 +220,33 @@ Result<void> Leases::renew() {
             "cannot write the lease for {}: {}", failed->node->name, failed->failure->what));
   }
   return Error(ErrorCode::refused, conflict_->text);
+}
+
+// A copy that could not be written gets no fence, because a change must still be possible there to
+// bring its server back.
+void Leases::publish_fences() {
+  const auto mark = R"("lease":{"run":)" + Json(options_.self.run).dump();
+  for (auto& copy : copies_) {
+    const auto fence = copy.revision ? copy.store->fence(mark) : std::nullopt;
+    copy.fence = fence ? std::make_unique<platform::PublishedFence>(*fence) : nullptr;
+  }
+  if (!check_) check_.emplace(base::LeaseCheck{[this](auto max_age) { return confirm(max_age); }});
+}
+
+Result<void> Leases::confirm(base::nanoseconds max_age) {
+  // Another thread may be renewing the lease. A simulated clock would not notice a blocked thread.
+  std::unique_lock lock(mutex_, std::defer_lock);
+  TRY(base::wait_until(
+      {.interval = base::milliseconds(5)},
+      [&] { return lock.try_lock(); },
+      wait_context_without_callbacks()));
+  if (conflict_) return Error(ErrorCode::refused, conflict_->text);
+  const auto is_due = [&](base::nanoseconds limit) { return clock_.wall() - confirmed_ >= limit; };
+  if (!renewed_ || (max_age > base::nanoseconds() && !is_due(max_age))) return {};
+  auto renewed = renew();
+  const auto is_held = [&] { return renewed || renewed.error().code == ErrorCode::io; };
+  if (is_held() && is_due(kRenewInterval)) renewed = renew();
+  return is_held() ? Result<void>() : renewed;
 }
 
 Result<Leases::Status> Leases::read() {
@@ -228,7 +259,8 @@ Result<Leases::Status> Leases::read() {
 
 Result<void> Leases::hold(Claim claim) {
   const std::lock_guard lock(mutex_);
-  const bool is_current = are_copies_current_ && clock_.wall() - *renewed_ < kMaxAgeAtChange &&
+  const bool is_current = are_copies_current_ &&
+                          clock_.wall() - *renewed_ < base::kMaxLeaseAgeAtChange &&
                           record_to_json(claim.record) == record_to_json(claim_.record);
   claim_ = std::move(claim);
   return is_current ? Result<void>() : renew();
@@ -242,6 +274,7 @@ void Leases::keep() {
   const auto& temp = plan_.temp_node;
   if (!temp || conflict_ || clock_.wall() - kept_alive_ < temp->ttl / 8) return;
   const base::WaitScope scope(wait_context_without_callbacks());
+  const base::LeaseExemption exemption;
   kept_alive_ = clock_.wall();
   static_cast<void>(executors_.at(temp->node.name)->keep_alive());  // restarted if it expires
 }
@@ -258,6 +291,8 @@ std::vector<std::string> Leases::release(const std::optional<RunRecord>& record)
       if (copy.failure) unreleased.push_back(copy.node->name);
     }
   }
+  for (auto& copy : copies_)
+    copy.fence.reset();
   renewed_.reset();
   are_copies_current_ = false;
   return unreleased;

@@ -2,12 +2,14 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/lease_check.h"
 #include "platform/executor.h"
 #include "run/exit_code.h"
 #include "run/run_record.h"
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -21,7 +23,7 @@
 // The lease identifies the process that is currently making changes. The run record (run_record.h)
 // outlives the lease until the run has nothing left to do. Each write is a compare-and-swap that
 // increments the generation, and the highest generation wins if copies differ. A process writes
-// before each change, so it detects a takeover before it can interfere.
+// before each step, and each change checks the lease again (platform/fence.h, base/lease_check.h).
 namespace run {
 
 struct LeaseOwner {
@@ -57,7 +59,6 @@ class Leases {
  public:
   static constexpr auto kDuration = std::chrono::minutes(2);
   static constexpr auto kRenewInterval = std::chrono::seconds(30);
-  static constexpr auto kMaxAgeAtChange = std::chrono::seconds(5);  // since the last renewal
 
   // Creates a lease manager without acquiring the lease. The plan, the executors and the clock must
   // outlive this object.
@@ -82,6 +83,9 @@ class Leases {
   // - ErrorCode::io: there is no known conflict, but a node could not be updated.
   base::Result<void> hold(Claim claim);
 
+  // Implements base::confirm_lease(), for which this object registers when it acquires the lease.
+  base::Result<void> confirm(base::nanoseconds max_age);
+
   // Renews the lease if renewal is due, and keeps the temporary node from timing out. Called
   // periodically while the run is waiting.
   void keep();
@@ -100,7 +104,8 @@ class Leases {
     platform::RecordStore* store = nullptr;
     std::optional<std::string> revision = {};  // nullopt if the copy must be read again
     base::Result<base::Json> document = base::Json();
-    std::optional<base::Error> failure = {};  // error from the last request
+    std::optional<base::Error> failure = {};               // error from the last request
+    std::unique_ptr<platform::PublishedFence> fence = {};  // set once the copy has the lease
   };
 
   void for_each_copy(const std::function<void(Copy&)>& work);
@@ -109,6 +114,7 @@ class Leases {
   std::optional<Conflict> find_conflict(const Status& status) const;
   bool write(base::Json lease, const std::optional<RunRecord>& record);
   base::Result<void> renew();
+  void publish_fences();
 
   const plan::Plan& plan_;
   platform::Executors& executors_;
@@ -123,9 +129,11 @@ class Leases {
   // Time of the last renewal, or nullopt if the lease is not held. Uses the wall clock, which keeps
   // advancing while a laptop sleeps.
   std::optional<base::WallTime> renewed_;
+  base::WallTime confirmed_{};  // when a renewal last showed that no other run has taken over
   base::WallTime kept_alive_{};
   bool are_copies_current_ = false;
   std::optional<Conflict> conflict_;
+  std::optional<base::ScopedEntry<base::LeaseCheck>> check_;
 };
 
 }  // namespace run

@@ -51,7 +51,8 @@ struct RunnerOptions {
   std::stop_token graceful;   // pause at the next safe point
   std::stop_token immediate;  // stop immediately
   std::optional<base::Time> deadline;
-  std::string user = {};  // who runs this process: "alice@laptop"
+  std::string user = {};    // who runs this process: "alice@laptop"
+  std::string target = {};  // ends each question: " (context prod, namespace shop)"
   LeaseOptions lease = {};
   std::function<std::optional<std::string>(Count)> loss;  // describes proven message loss
   std::function<std::int64_t()> count_lost_messages;      // includes tolerated losses

@@ -2,6 +2,7 @@
 #include "tests/support/executor_contract.h"
 
 #include "base/digest.h"
+#include "base/lease_check.h"
 #include "base/text.h"
 #include "platform/platform.h"
 #include "tests/support/eventually.h"
@@ -45,6 +46,44 @@ base::ProcessId activate_new(TestHost& host) {
   CHECK(facts.running->release == old_server().version);
   CHECK_FALSE(facts.is_restarting);
   return found->id;
+}
+
+void write_lease(TestHost& host, const std::string& text) {
+  auto& store = *host.executor->records();
+  const auto before = store.read();
+  REQUIRE(before);
+  const auto written = store.replace(before->revision, text);
+  REQUIRE((written && written->has_value()));
+}
+
+// natsctl has just confirmed its lease, sleeps, and is taken over. Only a new look reveals that.
+void respects_takeover(TestHost& host) {
+  host.start_foreign();
+  write_lease(host, "lease of the sleeper");
+  const auto fence = host.executor->records()->fence("of the sleeper");
+  REQUIRE(fence);
+  base::ProcessId id;
+  {
+    const platform::PublishedFence published(*fence);
+    id = activate_new(host);
+    write_lease(host, "lease of the colleague");
+    const base::ScopedEntry<base::LeaseCheck> check({[](base::nanoseconds max_age) {
+      const bool looks = max_age <= base::kMaxLeaseAgeAtChange;
+      return looks ? base::Error(base::ErrorCode::refused, "taken over") : base::Result<void>();
+    }});
+    for (const auto& refused :
+         {host.executor->activate(old_server().version),
+          host.executor->restart({id, Signal::lame_duck, 1min, {host.args()}}),
+          host.executor->signal(Signal::kill, id)}) {
+      REQUIRE_FALSE(refused);
+      CHECK_MESSAGE(refused.error().what.ends_with("taken over"), refused.error().what);
+    }
+  }
+  const auto facts = host.facts();
+  CHECK(facts.active_release == new_server().version);
+  CHECK_FALSE(facts.is_restarting);
+  CHECK((facts.running && facts.running->id == id));
+  write_lease(host, "");
 }
 
 void stages(TestHost& host) {
@@ -317,6 +356,7 @@ const std::vector<ContractTest>& executor_contract() {
       {"the binary of a running server is copied to this host", copies_binary},
       {"writing and removing files is atomic and idempotent", keeps_files},
       {"a record is replaced only from its latest revision, whatever the plan", keeps_record},
+      {"a run changes nothing once another one has its lease", respects_takeover},
   };
   return tests;
 }

@@ -69,7 +69,7 @@ class RollingChange final : public Operation {
         std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); }))
       return std::nullopt;
     // Only a run can verify that the problem of a failed upgrade, such as a missing client, is gone.
-    const auto previous = find_previous_run(session.settings.store(), plan);
+    const auto previous = find_previous_run(session);
     if (previous && !previous->succeeded() && previous->release == plan.release.version)
       return std::nullopt;
     return fmt::format("Nothing to do: every server{} already runs {}.",

@@ -6,6 +6,7 @@
 #include "platform/container/container_discovery.h"
 #include "platform/container/container_executor.h"
 #include "platform/container/container_names.h"
+#include "platform/container/container_place.h"
 #include "platform/container/container_runbook.h"
 #include "platform/platform_table.h"
 
@@ -91,6 +92,7 @@ Platform container_platform() {
           .traits = container_traits,
           .make_executor = make_container_executor,
           .make_runbook = make_container_runbook,
+          .locate = locate_container,
           .route = container_route,
           .is_searched = names_containers,
           .find_candidates = find_containers,

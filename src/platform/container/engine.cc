@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/engine.h"
 
+#include "base/lease_check.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/http_client.h"
@@ -51,7 +52,8 @@ class SocketEngine final : public Engine {
 
   Result<std::string> request(const EngineRequest& request) override {
     net::HttpResponse response;
-    const auto is_final = [&] {
+    const auto is_final = [&]() -> Result<bool> {
+      if (request.method != "GET") TRY(base::confirm_lease());
       response = attempt(request);
       // The engine may have closed the reused connection.
       if (request.method == "GET" && response.failure == Failure::lost) response = attempt(request);

@@ -6,6 +6,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/listeners.h"
+#include "net/ssh_target.h"
 #include "net/transport.h"
 #include "platform/host/host_executor.h"
 #include "platform/host/host_response.h"
@@ -143,19 +144,7 @@ Result<Installation> inspect_local_server(const plan::Address& listens) {
 }
 
 Result<std::string> ssh_address(const plan::ExecutorSpec& spec) {
-  base::Command command{{"ssh", "-G"}};
-  if (!spec.ssh_config.empty()) {
-    command.argv.emplace_back("-F");
-    command.argv.push_back(spec.ssh_config.string());
-  }
-  command.argv.insert(command.argv.end(), {"--", spec.host});
-  const auto result = TRY(base::run_command(command));
-  if (!result.ok())
-    return Error(ErrorCode::invalid, "ssh: " + std::string(base::trim(result.output)));
-  for (const auto& line : base::split(result.output, '\n')) {
-    if (line.starts_with("hostname ")) return line.substr(9);
-  }
-  return Error(ErrorCode::protocol, spec.host + ": ssh -G reports no hostname");
+  return TRY(net::read_ssh_settings(spec)).at("HostName");
 }
 
 }  // namespace platform

@@ -15,6 +15,7 @@
 #include "platform/host/host_record_store.h"
 #include "platform/host/process_audit.h"
 #include "platform/last_output.h"
+#include "platform/varz_request.h"
 #include "platform/version_line.h"
 
 #include <fmt/core.h>
@@ -145,19 +146,17 @@ Result<std::optional<ServerExit>> find_unit_exit(net::Transport& transport,
 Result<std::string> ask_host_for_server_id(const plan::Node& node) {
   const bool asks_monitoring = node.monitor && !node.monitor_tls;
   const auto& address = asks_monitoring ? node.monitor : node.client;
-  if (!node.executor.is_remote() || node.executor.is_local_to_remote_host(address))
+  const auto& spec = node.executor;
+  if (!spec.is_remote() && (net::is_own_host(address.host) || address.host == spec.container))
     return std::string();
-  const auto url = node.monitor_url() + "/varz";
-  const auto request =
-      fmt::format("GET {} HTTP/1.0\r\n\r\n", url.substr(url.find('/', url.find("//") + 2)));
-  const plan::ExecutorSpec login{
-      .type = "ssh", .host = node.executor.host, .ssh_config = node.executor.ssh_config};
-  return TRY(run_host_script(*net::ssh_transport(login),
+  const plan::ExecutorSpec login{.type = "ssh", .host = spec.host, .ssh_config = spec.ssh_config};
+  const auto transport = spec.is_remote() ? net::ssh_transport(login) : net::local_transport();
+  return TRY(run_host_script(*transport,
                              login,
                              {"server-id",
                               std::to_string(address.port),
                               proc_net_address(address.host) + "?",
-                              asks_monitoring ? request : ""}))
+                              asks_monitoring ? varz_request(node) : ""}))
       .value("id");
 }
 

@@ -8,6 +8,7 @@
 #include "platform/audit.h"
 #include "platform/host/host_discovery.h"
 #include "platform/host/host_executor.h"
+#include "platform/host/host_place.h"
 #include "platform/host/host_runbook.h"
 #include "platform/platform_table.h"
 #include "platform/read_in_chunks.h"
@@ -75,6 +76,7 @@ Platform host_platform() {
           .traits = host_traits,
           .make_executor = make_host_executor,
           .make_runbook = make_host_runbook,
+          .locate = locate_host,
           .route = host_route,
           .is_searched = [](const Search& search) { return !search.hosts.empty(); },
           .find_candidates = find_remote_processes,

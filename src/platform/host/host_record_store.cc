@@ -33,6 +33,7 @@ class HostRecordStore final : public RecordStore {
       : spec_(spec),
         name_(std::move(name)),
         server_(std::move(server)),
+        directory_(spec.dir),
         transport_(spec.is_remote() ? net::ssh_transport(spec) : net::local_transport()) {
     spec_.dir.clear();
     spec_.sudo = spec.sudo && !spec.user_unit;
@@ -51,12 +52,25 @@ class HostRecordStore final : public RecordStore {
     return response ? std::optional(revision_of_text(text)) : std::nullopt;
   }
 
+  std::optional<Fence> fence(const std::string& mark) const override {
+    return Fence{.place = transport_->host(),
+                 .mark = mark,
+                 .privileges = spec_,
+                 .verb = verb_for("read"),
+                 .directory = directory_};
+  }
+
  private:
-  // Returns the text of the response, or nullopt on a revision conflict.
-  Result<std::optional<std::string>> run(const std::string& revision, const std::string& input) {
+  std::vector<std::string> verb_for(const std::string& revision) const {
     std::vector<std::string> verb = {
         "run-record", spec_.container.empty() ? "process" : "container", revision};
     verb.insert(verb.end(), server_.begin(), server_.end());
+    return verb;
+  }
+
+  // Returns the text of the response, or nullopt on a revision conflict.
+  Result<std::optional<std::string>> run(const std::string& revision, const std::string& input) {
+    const auto verb = verb_for(revision);
     const base::Command options{
         .argv = {}, .input = input, .progress = "waiting for the run record of " + name_};
 
@@ -82,6 +96,7 @@ class HostRecordStore final : public RecordStore {
   plan::ExecutorSpec spec_;
   std::string name_;
   std::vector<std::string> server_;
+  plan::fs::path directory_;
   std::unique_ptr<net::Transport> transport_;
 };
 

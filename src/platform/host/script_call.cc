@@ -3,7 +3,9 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/shell.h"
 #include "base/text.h"
+#include "platform/fence.h"
 #include "platform/host/host_script.h"
 #include "platform/last_output.h"
 #include "platform/sudo.h"
@@ -50,6 +52,64 @@ constexpr std::array kPolledVerbs = {"runs",
                                      "environment",
                                      "changed",
                                      "engine-host"};
+// The remaining verbs that need no lease: they change nothing, or only the lease itself.
+constexpr std::array kUnfencedVerbs = {"started",
+                                       "settle",
+                                       "servers",
+                                       "unit-of",
+                                       "unit-file",
+                                       "unit-files",
+                                       "boot",
+                                       "installed",
+                                       "execute",
+                                       "container-ports",
+                                       "project-file",
+                                       "compose",
+                                       "compose-owner",
+                                       "run-record"};
+
+constexpr const char* kLoadScript = R"sh(script=$1; shift; eval "$script")sh";
+// Runs the script twice: first to read the lease, and then for the change. The first line of stdin is
+// the sudo password for reading, if that needs one.
+constexpr const char* kLoadFencedScript = R"sh(script=$1 natsctl_line=''
+case $2 in sudo-password*) IFS= read -r natsctl_line ;; esac
+case $(printf '%s\n' "$natsctl_line" | { eval "set -- $2" && unset natsctl_line && eval "$script"; } 2>/dev/null) in
+  *"$3"*) unset natsctl_line; shift 3; eval "$script" ;;
+  *) echo natsctl-fenced; exit 1 ;;
+esac)sh";
+constexpr std::string_view kFencedLine = "natsctl-fenced\n";
+
+bool needs_lease(const std::vector<std::string>& arguments) {
+  const auto changes = [](const std::string& verb) {
+    return !base::contains(kCachedVerbs, verb) && !base::contains(kPolledVerbs, verb) &&
+           !base::contains(kUnfencedVerbs, verb);
+  };
+  if (arguments.front() != "all") return changes(arguments.front());
+  for (std::size_t at = 1; at < arguments.size(); at += std::stoul(arguments[at]) + 1) {
+    if (changes(arguments[at + 1])) return true;
+  }
+  return false;
+}
+
+// The words that follow the script, and the text that must precede its input.
+struct ScriptInvocation {
+  std::vector<std::string> words;
+  std::string password_line;
+};
+
+Result<ScriptInvocation> invocation_of(net::Transport& transport,
+                                       const plan::ExecutorSpec& spec,
+                                       const std::vector<std::string>& arguments) {
+  std::string password;
+  if (spec.sudo) password = TRY(sudo_password(transport));
+  std::string privileges = spec.sudo ? "sudo" : "own";
+  if (!password.empty()) privileges += "-password";
+  if (spec.user_unit) privileges += ",user";
+  ScriptInvocation invocation{.words = {privileges, spec.dir},
+                              .password_line = password.empty() ? "" : password + "\n"};
+  invocation.words.insert(invocation.words.end(), arguments.begin(), arguments.end());
+  return invocation;
+}
 
 Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   if (!command.input_file.empty()) {
@@ -59,6 +119,23 @@ Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   }
   command.input.insert(0, text);
   return {};
+}
+
+Result<base::CommandResult> invoke_script(net::Transport& transport,
+                                          ScriptInvocation invocation,
+                                          const Fence* fence,
+                                          base::Command command) {
+  command.argv = {"sh", "-c", fence ? kLoadFencedScript : kLoadScript, "natsctl", host_script()};
+  if (fence != nullptr) {
+    const auto reading = TRY(invocation_of(transport, fence->privileges, fence->verb));
+    command.argv.insert(command.argv.end(), {base::shell_line(reading.words), fence->mark});
+    invocation.password_line.insert(0, reading.password_line);
+  }
+  command.argv.insert(command.argv.end(), invocation.words.begin(), invocation.words.end());
+  if (!invocation.password_line.empty()) TRY(prepend_to_input(command, invocation.password_line));
+  command.separate_stderr = true;
+  if (command.progress.empty()) command.progress = "waiting for a command on " + transport.host();
+  return transport.run(command);
 }
 
 std::string sudoers_remedy(std::string_view setting) {
@@ -86,24 +163,20 @@ Result<HostResponse> send_script(net::Transport& transport,
 Result<base::CommandResult> run_host_command(net::Transport& transport,
                                              const plan::ExecutorSpec& spec,
                                              const std::vector<std::string>& arguments,
-                                             base::Command command_options) {
-  std::string privileges = spec.sudo ? "sudo" : "own";
-  std::string password;
-  if (spec.sudo) password = TRY(sudo_password(transport));
-  if (!password.empty()) {
-    privileges += "-password";
-    TRY(prepend_to_input(command_options, password + "\n"));
+                                             const base::Command& command_options) {
+  const auto invocation = TRY(invocation_of(transport, spec, arguments));
+  base::CommandResult result;
+  const auto attempt = [&](const Fence* fence) -> Result<bool> {
+    result = TRY(invoke_script(transport, invocation, fence, command_options));
+    return result.output.find(kFirstLine) != std::string::npos ||
+           !result.output.ends_with(kFencedLine);
+  };
+  if (needs_lease(arguments)) {
+    TRY(change_under_lease(transport.host(), spec.dir, attempt));
+  } else {
+    TRY(attempt(nullptr));
   }
-  if (spec.user_unit) privileges += ",user";
 
-  constexpr const char* kLoadScript = R"sh(script=$1; shift; eval "$script")sh";
-  command_options.argv = {"sh", "-c", kLoadScript, "natsctl", host_script(), privileges, spec.dir};
-  command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
-  command_options.separate_stderr = true;
-  if (command_options.progress.empty())
-    command_options.progress = "waiting for a command on " + transport.host();
-
-  auto result = TRY(transport.run(command_options));
   if (!result.ok() && result.output.find(kFirstLine) == std::string::npos) {
     // The script has not started, so with sudo, that has refused to run it.
     if (spec.sudo && result.status != kRefusedStatus) result.status = kNeedsRootStatus;

@@ -14,7 +14,7 @@ inline constexpr int kCommandNotFoundStatus = 127;  // shell exit status for "co
 base::Result<base::CommandResult> run_host_command(net::Transport& transport,
                                                    const plan::ExecutorSpec& spec,
                                                    const std::vector<std::string>& arguments,
-                                                   base::Command command_options);
+                                                   const base::Command& command_options);
 
 // Runs several subcommands ("verbs") of host_script.sh in one round trip and returns a response for
 // each. The subcommands share the same stdin. Within a FactCacheScope, responses to read-only

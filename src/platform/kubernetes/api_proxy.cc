@@ -27,21 +27,6 @@ constexpr std::size_t kMaxApiResponseBytes = 64 * 1024 * 1024;
 constexpr base::nanoseconds kMaxReadAge = std::chrono::seconds(2);
 const plan::fs::path kServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-net::TunnelProcess::Program proxy_program(const plan::ExecutorSpec& spec) {
-  return {.name = "kubectl proxy",
-          .command =
-              [spec](const plan::fs::path& socket) {
-                auto command = kubectl_command(spec);
-                command.insert(command.end(), {"proxy", "--unix-socket", socket.string()});
-                return command;
-              },
-          .ready = "Starting to serve",
-          .explain =
-              [](const std::string& errors) {
-                return Error(ErrorCode::io, fmt::format("kubectl proxy: {}", base::trim(errors)));
-              }};
-}
-
 }  // namespace
 
 std::vector<std::string> kubectl_command(const plan::ExecutorSpec& spec) {
@@ -64,7 +49,61 @@ std::shared_ptr<ApiProxy> ApiProxy::of(const plan::ExecutorSpec& spec) {
   return proxy;
 }
 
-ApiProxy::ApiProxy(const plan::ExecutorSpec& spec) : spec_(spec), process_(proxy_program(spec)) {}
+ApiProxy::ApiProxy(const plan::ExecutorSpec& spec)
+    : has_own_access_(!spec.kubectl.empty() || !spec.context.empty()),
+      process_(program()),
+      spec_(spec) {}
+
+net::TunnelProcess::Program ApiProxy::program() {
+  return {.name = "kubectl proxy",
+          .command =
+              [this](const plan::fs::path& socket) {
+                auto words = pinned_command();
+                words.insert(words.end(), {"proxy", "--unix-socket", socket.string()});
+                return words;
+              },
+          .ready = "Starting to serve",
+          .explain =
+              [](const std::string& errors) {
+                return Error(ErrorCode::io, fmt::format("kubectl proxy: {}", base::trim(errors)));
+              }};
+}
+
+void ApiProxy::select(const std::string& context, const std::string& name_space) {
+  const std::lock_guard guard(mutex_);
+  if (location_) return;
+  if (!context.empty()) spec_.context = context;
+  if (!name_space.empty()) spec_.name_space = name_space;
+}
+
+std::vector<std::string> ApiProxy::shown_command() {
+  const std::lock_guard guard(mutex_);
+  return kubectl_command(spec_);
+}
+
+// A context can be redefined under its name, so the server is explicit too. That option clears the
+// kubeconfig's tls-server-name. A URL with credentials must not appear in a command line (I21).
+// Source: kubernetes/client-go tools/clientcmd/client_config.go, getCluster
+std::vector<std::string> ApiProxy::pinned_command() {
+  const std::lock_guard guard(mutex_);
+  auto words = kubectl_command(spec_);
+  const auto where = location_.value_or(Location());
+  if (where.server.empty() || where.server.find('@') != std::string::npos) return words;
+  words.insert(words.end(), {"--server", where.server});
+  if (!where.tls_server_name.empty())
+    words.insert(words.end(), {"--tls-server-name", where.tls_server_name});
+  return words;
+}
+
+Result<std::vector<std::string>> ApiProxy::command() {
+  TRY(location());
+  return pinned_command();
+}
+
+Result<plan::fs::path> ApiProxy::open() {
+  TRY(location());
+  return process_.open();
+}
 
 Result<ApiProxy::Location> ApiProxy::location() {
   const std::lock_guard guard(mutex_);
@@ -77,15 +116,18 @@ Result<ApiProxy::Location> ApiProxy::location() {
   const auto parsed = base::Json::parse(TRY(base::run_command(view)).output);
   const auto config = parsed ? *parsed : base::Json();  // kubectl in a Pod has no kubeconfig
 
-  Location found{.prefix = {}, .name_space = spec_.name_space};
+  Location found{.name_space = spec_.name_space};
   for (const auto& cluster : config["clusters"].items()) {
     const auto url = cluster["cluster"]["server"].text();
     found.has_kubeconfig = true;
+    found.server = url;
+    found.tls_server_name = cluster["cluster"]["tls-server-name"].text();
     found.prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
   }
   if (found.prefix.ends_with('/')) found.prefix.pop_back();
 
   for (const auto& context : config["contexts"].items()) {
+    found.context = context["name"].text();
     if (found.name_space.empty())
       found.name_space = context["context"]["namespace"].text("default");
   }
@@ -93,6 +135,10 @@ Result<ApiProxy::Location> ApiProxy::location() {
     found.name_space = base::read_or_empty(kServiceAccount / "namespace");
   if (found.name_space.empty()) found.name_space = "default";
 
+  if (found.has_kubeconfig) {
+    spec_.context = found.context;
+    spec_.name_space = found.name_space;
+  }
   location_ = found;
   return found;
 }
@@ -109,7 +155,7 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
   const auto port = base::parse_int(base::environment_variable("KUBERNETES_SERVICE_PORT"));
   // Read the token each time, because the kubelet rotates it.
   const auto token = base::read_file(kServiceAccount / "token");
-  if (where.has_kubeconfig || !spec_.kubectl.empty() || !spec_.context.empty() || !port || !token) {
+  if (where.has_kubeconfig || has_own_access_ || !port || !token) {
     server.socket = TRY(process_.open());
   } else {
     server.host = base::environment_variable("KUBERNETES_SERVICE_HOST");

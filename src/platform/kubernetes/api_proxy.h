@@ -21,16 +21,20 @@
 // Source: kubernetes.io/docs/tasks/run-application/access-api-from-pod
 namespace platform {
 
-// Returns the kubectl command with the options that select the cluster, user and namespace.
+// Returns the kubectl command with the options that `spec` itself has. What they leave open follows
+// the current context, so natsctl runs ApiProxy::command() instead.
 std::vector<std::string> kubectl_command(const plan::ExecutorSpec& spec);
 
 class ApiProxy {
  public:
-  // Kubeconfig settings that must be added to each request because the proxy does not apply them.
+  // What the kubeconfig selected when this process first read it.
   struct Location {
-    std::string prefix;  // path component of the API server's URL
-    std::string name_space;
+    std::string prefix = {};  // path component of `server`, which the proxy does not add
+    std::string name_space = {};
     bool has_kubeconfig = false;
+    std::string context = {};
+    std::string server = {};
+    std::string tls_server_name = {};
   };
 
   // Returns the shared proxy for the cluster and namespace in `spec`. It lives until natsctl exits.
@@ -39,9 +43,19 @@ class ApiProxy {
 
   explicit ApiProxy(const plan::ExecutorSpec& spec);
 
-  net::TunnelProcess& process() { return process_; }
-
+  // Uses this context and namespace unless they are empty, or location() has been called. No I/O.
+  void select(const std::string& context, const std::string& name_space);
   base::Result<Location> location();
+
+  // Returns the kubectl command that reaches location(), however the kubeconfig has changed since.
+  base::Result<std::vector<std::string>> command();
+  // Returns the same for the operator to type, as far as the location is known. No I/O.
+  std::vector<std::string> shown_command();
+
+  // Starts the proxy if necessary, and returns its socket.
+  base::Result<plan::fs::path> open();
+
+  int interruptions() const { return process_.interruptions(); }
 
   // Sends a request, prepending Location::prefix to its path. Returns an error only if kubectl
   // fails to start; HTTP failures are reported in the response.
@@ -52,6 +66,8 @@ class ApiProxy {
   std::optional<std::string> recent(const std::string& path);
 
  private:
+  net::TunnelProcess::Program program();
+  std::vector<std::string> pinned_command();  // requires a successful location()
   base::Result<net::HttpResponse> send(net::HttpRequest request);
 
   struct Read {
@@ -59,9 +75,10 @@ class ApiProxy {
     std::string body;
   };
 
-  const plan::ExecutorSpec spec_;
+  const bool has_own_access_;  // the plan has its own kubectl or context
   net::TunnelProcess process_;
-  std::mutex mutex_;  // guards the members below
+  std::mutex mutex_;         // guards the members below
+  plan::ExecutorSpec spec_;  // has the context and the namespace once they are known
   std::optional<Location> location_;
   std::unique_ptr<net::HttpClient> idle_client_;
   std::map<std::string, Read> reads_;  // by path, without the query

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/kubectl.h"
 
+#include "base/lease_check.h"
 #include "base/process.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -88,19 +89,18 @@ Error api_error(const net::HttpResponse& response) {
 }
 
 Kubectl::Kubectl(const plan::ExecutorSpec& spec)
-    : base_command_(kubectl_command(spec)),
-      scope_(spec.name_space.empty() ? "the kubectl context's namespace"
+    : scope_(spec.name_space.empty() ? "the kubectl context's namespace"
                                      : "namespace " + spec.name_space),
       proxy_(ApiProxy::of(spec)) {
   if (!spec.context.empty()) scope_ += fmt::format(" (context {})", spec.context);
 }
 
 std::string Kubectl::command_prefix(const plan::ExecutorSpec& spec) {
-  return base::shell_line(kubectl_command(spec));
+  return base::shell_line(ApiProxy::of(spec)->shown_command());
 }
 
-std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& args) const {
-  auto all = base_command_;
+Result<std::vector<std::string>> Kubectl::command_line(const std::vector<std::string>& args) const {
+  auto all = TRY(proxy_->command());
   all.insert(all.end(), args.begin(), args.end());
   return all;
 }
@@ -121,6 +121,7 @@ Result<std::string> Kubectl::send(const net::HttpRequest& request) {
 
   net::HttpResponse response;
   const auto is_final = [&]() -> Result<bool> {
+    if (request.method != "GET") TRY(base::confirm_lease());
     response = TRY(proxy_->request(limited));
     if (is_success(response) || !has_responded) return true;
     if (response.status == HttpStatus::forbidden) return clock.now() >= denials_end;
@@ -309,7 +310,8 @@ Result<std::string> Kubectl::exec(const std::string& pod,
                                   const std::string& container,
                                   const std::vector<std::string>& command,
                                   base::nanoseconds timeout) const {
-  base::Command process{.argv = command_line({"exec", pod, "-c", container, "--"}),
+  auto words = TRY(command_line({"exec", pod, "-c", container, "--"}));
+  base::Command process{.argv = std::move(words),
                         .timeout = timeout,
                         .separate_stderr = true,
                         .progress = "waiting for a command in Pod " + pod};

@@ -123,7 +123,7 @@ class Kubectl {
   base::Result<bool> is_allowed(const Permission& permission);
 
   // Returns the full kubectl command line for `args`.
-  std::vector<std::string> command_line(const std::vector<std::string>& args) const;
+  base::Result<std::vector<std::string>> command_line(const std::vector<std::string>& args) const;
 
   // Returns the namespace that this client operates in.
   base::Result<std::string> name_space();
@@ -132,7 +132,8 @@ class Kubectl {
   // (context prod)".
   const std::string& scope() const { return scope_; }
 
-  // Returns the prefix for kubectl commands shown to the user, such as "kubectl --namespace shop".
+  // Returns the prefix for kubectl commands shown to the user, such as "kubectl --context prod
+  // --namespace shop". It names what this process has resolved so far.
   static std::string command_prefix(const plan::ExecutorSpec& spec);
 
  private:
@@ -143,7 +144,6 @@ class Kubectl {
                                const base::Json& preconditions,
                                std::optional<std::chrono::seconds> grace);
 
-  std::vector<std::string> base_command_;
   std::string scope_;
   std::shared_ptr<ApiProxy> proxy_;
   std::mutex mutex_;                        // protects the members below

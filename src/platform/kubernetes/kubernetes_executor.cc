@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/first_few.h"
+#include "base/lease_check.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -21,6 +22,7 @@
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_exit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
+#include "platform/kubernetes/pod_tunnel.h"
 #include "platform/kubernetes/template_sources.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
@@ -151,6 +153,10 @@ Result<Facts> KubernetesExecutor::facts() {
   if (!record.active.empty()) server.release = release_of(record, found->image);
   facts.running = std::move(server);
   return facts;
+}
+
+Result<std::string> KubernetesExecutor::ask_server_id() {
+  return ask_pod_for_server_id(node_);
 }
 
 Result<void> KubernetesExecutor::adopt(const std::string& running_version) {
@@ -381,6 +387,7 @@ std::vector<std::string> KubernetesExecutor::signal_command(const Pod& pod, Sign
 }
 
 Result<void> KubernetesExecutor::signal_server(const Pod& pod, Signal signal) {
+  TRY(base::confirm_lease());
   const auto result = kubectl_.exec(pod_, container_, signal_command(pod, signal));
   if (!result) return Error(result.error()).in(fmt::format("{}: Pod {}", node_.name, pod_));
   return {};
@@ -437,7 +444,7 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
     return drain_without_prestop(pod, grace);
   if (!pod.terminating) TRY(kubectl_.remove(pod.object, grace));
   // Best effort: cut the drain short. Without exec permission, the drain runs to completion.
-  if (signal != Signal::lame_duck)
+  if (signal != Signal::lame_duck && base::confirm_lease())
     static_cast<void>(
         kubectl_.exec(pod_, container_, signal_command(pod, signal), kLateSignalTimeout));
   return {};
@@ -670,7 +677,8 @@ Result<base::CommandResult> KubernetesExecutor::run_in_server_pod(
   words.insert(words.end(), arguments.begin(), arguments.end());
   const auto key = pod.container_id + base::join(words, " ");
   if (passed_in_pod_.contains(key)) return passed_in_pod_.at(key);
-  auto result = TRY(base::run_command({kubectl_.command_line(words)}));
+  const auto argv = TRY(kubectl_.command_line(words));
+  auto result = TRY(base::run_command({argv}));
   if (!result.ok()) return Error(ErrorCode::io, result.output);
   for (const auto& status : pod.object["status"]["containerStatuses"].items()) {
     if (status["name"].text() == container_) result.errors = status["imageID"].text();

@@ -52,6 +52,7 @@ class KubernetesExecutor final : public Executor {
 
   base::Result<Facts> facts() override;
   base::Result<ServerContext> context() override;  // read from the Pod template only
+  base::Result<std::string> ask_server_id() override;
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<Resources> resources(const base::ProcessId& running,
                                     const plan::fs::path& directory,

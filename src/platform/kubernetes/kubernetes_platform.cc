@@ -6,6 +6,7 @@
 #include "platform/kubernetes/kubernetes_discovery.h"
 #include "platform/kubernetes/kubernetes_executor.h"
 #include "platform/kubernetes/kubernetes_runbook.h"
+#include "platform/kubernetes/pod_place.h"
 #include "platform/kubernetes/pod_tunnel.h"
 #include "platform/kubernetes/temporary_pod_executor.h"
 #include "platform/platform_table.h"
@@ -61,6 +62,7 @@ Platform kubernetes_platform() {
           .traits = pod_traits,
           .make_executor = make_pod_executor,
           .make_runbook = make_kubernetes_runbook,
+          .locate = locate_pod,
           .route = pod_route,
           .is_searched = [](const Search& search) { return !search.stateful_set.empty(); },
           .find_candidates = find_pods,

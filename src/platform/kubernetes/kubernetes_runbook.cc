@@ -2,6 +2,7 @@
 #include "platform/kubernetes/kubernetes_runbook.h"
 
 #include "base/shell.h"
+#include "platform/kubernetes/api_proxy.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
 #include "platform/kubernetes/rollout.h"
@@ -107,7 +108,7 @@ class PodRunbook final : public Runbook {
 
  private:
   std::string kubectl(const std::string& arguments) const {
-    return Kubectl::command_prefix(spec()) + " " + arguments;
+    return base::shell_line(kubectl_command(spec())) + " " + arguments;
   }
 
   std::string pod() const { return shell_word(spec().pod); }
@@ -132,7 +133,7 @@ class PodRunbook final : public Runbook {
         "{kubectl} delete pod {name} --wait=false\n"
         "[[ $PHASE = Succeeded && $OUTPUT = *{version}* ]] || {{ echo 'FAILED: trial Pod'; false; "
         "}}",
-        fmt::arg("kubectl", Kubectl::command_prefix(spec())),
+        fmt::arg("kubectl", base::shell_line(kubectl_command(spec()))),
         fmt::arg("set", set()),
         fmt::arg("program", shell_word(program)),
         fmt::arg("name", shell_word(name)),

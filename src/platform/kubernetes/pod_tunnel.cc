@@ -2,12 +2,13 @@
 #include "platform/kubernetes/pod_tunnel.h"
 
 #include "base/json.h"
+#include "base/shell.h"
 #include "net/http_client.h"
 #include "net/socket.h"
 #include "platform/kubernetes/api_proxy.h"
-#include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
 #include "platform/kubernetes/port_forward.h"
+#include "platform/varz_request.h"
 
 #include <memory>
 #include <utility>
@@ -28,7 +29,7 @@ class PodTunnel final : public net::Tunnel {
       : proxy_(std::move(proxy)), spec_(std::move(spec)) {}
 
   Result<base::Descriptor> connect(const plan::Address& address) override {
-    const auto proxy = TRY(proxy_->process().open());
+    const auto proxy = TRY(proxy_->open());
     const auto where = TRY(proxy_->location());
     const auto pod =
         fmt::format("{}/api/v1/namespaces/{}/pods/{}", where.prefix, where.name_space, spec_.pod);
@@ -45,7 +46,7 @@ class PodTunnel final : public net::Tunnel {
                  "examples/statefulset/rbac.yml grants it");
   }
 
-  int interruptions() const override { return proxy_->process().interruptions(); }
+  int interruptions() const override { return proxy_->interruptions(); }
 
  private:
   // Returns false if the Pod's state is unknown.
@@ -66,9 +67,23 @@ class PodTunnel final : public net::Tunnel {
 
 }  // namespace
 
+Result<std::string> ask_pod_for_server_id(const plan::Node& node) {
+  constexpr auto kTimeout = std::chrono::seconds(5);
+  const bool asks_monitoring = node.monitor && !node.monitor_tls;
+  const auto socket = TRY(PodTunnel(ApiProxy::of(node.executor), node.executor)
+                              .connect(asks_monitoring ? node.monitor : node.client));
+  const auto deadline = net::deadline_in(kTimeout);
+  if (asks_monitoring) TRY(net::send_all(*socket, varz_request(node), deadline));
+  TRY(net::receive_until(*socket, "\"server_id\":", deadline));
+  TRY(net::receive_until(*socket, "\"", deadline));
+  auto id = TRY(net::receive_until(*socket, "\"", deadline));
+  id.pop_back();
+  return id;
+}
+
 net::Route pod_route(const plan::ExecutorSpec& spec, const std::string& host) {
   if (host.substr(0, host.find('.')) != spec.pod) return {};
-  return {.id = Kubectl::command_prefix(spec) + " " + spec.pod,
+  return {.id = base::shell_line(kubectl_command(spec)) + " " + spec.pod,
           .tunnel = std::make_shared<PodTunnel>(ApiProxy::of(spec), spec)};
 }
 

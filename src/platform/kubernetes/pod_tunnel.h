@@ -18,4 +18,7 @@ namespace platform {
 // pods` permissions. No I/O. Thread-safe.
 net::Route pod_route(const plan::ExecutorSpec& spec, const std::string& host);
 
+// Implements ServerControl::ask_server_id(), through the API server that natsctl changes the Pod with.
+base::Result<std::string> ask_pod_for_server_id(const plan::Node& node);
+
 }  // namespace platform

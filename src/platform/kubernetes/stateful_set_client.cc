@@ -2,6 +2,7 @@
 #include "platform/kubernetes/stateful_set_client.h"
 
 #include "base/digest.h"
+#include "base/lease_check.h"
 #include "base/wait.h"
 #include "base/workers.h"
 #include "platform/kubernetes/permissions.h"
@@ -81,8 +82,12 @@ Result<std::optional<std::string>> StatefulSetClient::replace(const std::string&
     return Change{.annotations =
                       Json::object({{kRunAnnotation, text.empty() ? Json() : Json(text)}})};
   };
-  TRY(change_set(write));
+  TRY(patch_set(write));
   return is_written ? std::optional(base::sha256(text)) : std::nullopt;
+}
+
+std::optional<Fence> StatefulSetClient::fence(const std::string& mark) const {
+  return Fence{.place = name(), .mark = mark};
 }
 
 Result<StatefulSet> StatefulSetClient::set(Age age) {
@@ -131,12 +136,24 @@ Result<std::vector<Pod>> StatefulSetClient::find_pods(const StatefulSet& set) {
   return result;
 }
 
-Result<void> StatefulSetClient::change_set(
-    const std::function<Result<Change>(const StatefulSet& set)>& change) {
+Result<void> StatefulSetClient::change_set(const ChangeOfSet& change) {
+  return change_under_lease(name(), {}, [&](const Fence* lease) -> Result<bool> {
+    bool has_lease = true;
+    TRY(patch_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+      has_lease = lease == nullptr ||
+                  stored_record(stateful_set).text.find(lease->mark) != std::string::npos;
+      return has_lease ? change(stateful_set) : Change();
+    }));
+    return has_lease;
+  });
+}
+
+Result<void> StatefulSetClient::patch_set(const ChangeOfSet& change) {
   // A change takes two patches, and the field managers are wrong in between. No other change, lease
   // renewal or cancellation may happen until both are done.
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
+  const base::LeaseExemption exemption;
   auto waits = base::wait_context();
   waits.keep_alive = [] {};
   const base::WaitScope scope(std::move(waits));

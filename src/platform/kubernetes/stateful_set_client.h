@@ -40,6 +40,7 @@ class StatefulSetClient final : public RecordStore {
   base::Result<StoredRecord> read() override;
   base::Result<std::optional<std::string>> replace(const std::string& revision,
                                                    const std::string& text) override;
+  std::optional<Fence> fence(const std::string& mark) const override;
 
   base::Result<StatefulSet> set(Age age = Age::current);
   base::Result<std::optional<Pod>> pod();
@@ -81,9 +82,12 @@ class StatefulSetClient final : public RecordStore {
     std::string message = {};
   };
 
+  using ChangeOfSet = std::function<base::Result<Change>(const StatefulSet& set)>;
+
   // Calls `change` with the current StatefulSet and applies the resulting patch, if any.
-  base::Result<void> change_set(
-      const std::function<base::Result<Change>(const StatefulSet& set)>& change);
+  base::Result<void> patch_set(const ChangeOfSet& change);
+  // The same, but the patch applies only to a StatefulSet that holds the run's lease.
+  base::Result<void> change_set(const ChangeOfSet& change);
   base::Result<void> restore_owners(const StatefulSet& before);
   base::Result<bool> is_rolled_out(const StatefulSet& set);
   // Restores the original update strategy, unless doing so would make Kubernetes replace Pods.

@@ -2,6 +2,7 @@
 
 // Fails if natsctl writes other keys than before under the same format number; see README.md.
 #include "base/environment.h"
+#include "commands/stored_target.h"
 #include "controller/history.h"
 #include "rehearsal/cluster_snapshot.h"
 #include "run/journal.h"
@@ -104,6 +105,17 @@ TEST_SUITE("format numbers") {
     Keys keys;
     add_keys(keys, "record", to_json(make_full_record()));
     check_keys(fmt::format("run-record-{}", run::kRecordFormat), keys);
+  }
+
+  TEST_CASE("the target of a run has the keys of its format number") {
+    const commands::StoredTarget target{
+        .places = {{"A", {.settings = {{"HostName", ""}}}}},
+        .variables = {{"KUBECONFIG", ""}, {"NATS_URL", std::nullopt}},
+        .fingerprints = {{"STAGE", ""}},
+        .contexts = commands::StoredTarget::Contexts{.variables = {{"NATS_CONTEXT", ""}}}};
+    Keys keys;
+    add_keys(keys, "target", to_json(target));
+    check_keys(fmt::format("target-{}", commands::kTargetFormat), keys);
   }
 
   TEST_CASE("a snapshot has the keys of its apiVersion") {

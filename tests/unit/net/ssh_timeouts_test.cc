@@ -52,7 +52,8 @@ constexpr const char* kTimedOut = "ssh: connect to host h1 port 22: Connection t
 
 TEST_SUITE("net: ssh command") {
   TEST_CASE("the operator's agent is not forwarded, whatever the ssh config says") {
-    const auto argv = net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::separate);
+    const auto argv =
+        net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::separate, "true");
     CHECK(std::ranges::count(argv, "ForwardAgent=no") == 1);
   }
 }

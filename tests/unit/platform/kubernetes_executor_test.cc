@@ -58,7 +58,7 @@ struct Pods : support::TestHost {
     again();
   }
 
-  ~Pods() override { static_cast<void>(base::run_command({api().command_line({"end-all"})})); }
+  ~Pods() override { static_cast<void>(base::run_command({*api().command_line({"end-all"})})); }
 
   platform::Kubectl api() const { return platform::Kubectl(node.executor); }
 

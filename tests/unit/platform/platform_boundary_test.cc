@@ -76,7 +76,8 @@ TEST_SUITE("platform: boundary") {
       if (text.find("ransport") != std::string::npos && std::regex_search(text, direct_call))
         callers.insert(entry.path().lexically_relative(sources).string());
     }
-    // sudo.cc only checks the password.
-    CHECK(callers == std::set<std::string>{"platform/host/script_call.cc", "platform/sudo.cc"});
+    // sudo.cc only checks the password, and ssh_target.cc reads fixed files of root.
+    CHECK(callers == std::set<std::string>{
+                         "net/ssh_target.cc", "platform/host/script_call.cc", "platform/sudo.cc"});
   }
 }

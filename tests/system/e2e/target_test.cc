@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A run keeps its surroundings, and stores no secret of them (I21, I41).
+#include "base/files.h"
+#include "base/text.h"
+#include "tests/support/environment.h"
+#include "tests/support/findings.h"
+#include "tests/system/e2e/kills.h"
+
+#include <doctest/doctest.h>
+
+namespace {
+
+e2e::TestbedOptions with_hook_that_logs() {
+  auto options = e2e::quick();
+  options.plan +=
+      "hooks: { after_node: ['echo $AWS_PROFILE $STAGE $API_TOKEN >>\"$HOOK_LOG\"'] }\n";
+  return options;
+}
+
+// An upgrade that was killed after its first server.
+struct KilledRunWithHook {
+  KilledRunWithHook() {
+    const support::ScopedVariable profile("AWS_PROFILE", "staging");
+    const support::ScopedVariable token("API_TOKEN", "first-secret");
+    testbed.up();
+    e2e::run_until(testbed, {"upgrade", "--yes", testbed.plan()}, "after step_started B/wait");
+  }
+
+  std::filesystem::path target_file() const { return testbed.newest_run() / "target.json"; }
+
+  e2e::Testbed testbed{with_hook_that_logs()};
+  support::ScopedVariable log{"HOOK_LOG", testbed.path("hooks")};
+  support::ScopedVariable stage{"STAGE", "unnamed-secret"};
+  support::ScopedVariable url{"NATS_URL", "nats://ann:url-secret@127.0.0.1:1"};
+};
+
+}  // namespace
+
+TEST_SUITE("e2e: the target of a run") {
+  TEST_CASE_FIXTURE(KilledRunWithHook, "a resumed hook gets the run's profile and a new token") {
+    const auto stored = base::read_or_empty(target_file());
+    CHECK(stored.find("staging") != std::string::npos);
+    CHECK(stored.find("secret") == std::string::npos);
+
+    const support::ScopedVariable profile("AWS_PROFILE", "production");
+    const support::ScopedVariable token("API_TOKEN", "second-secret");
+    const auto resumed = testbed.natsctl({"resume"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+    CHECK(base::read_or_empty(testbed.path("hooks")) ==
+          "staging unnamed-secret first-secret\nstaging unnamed-secret second-secret\n");
+  }
+
+  TEST_CASE_FIXTURE(KilledRunWithHook, "a changed or missing variable of a hook is a risk") {
+    const support::ScopedVariable other("STAGE", "other");
+    const auto refused = testbed.natsctl({"resume"});
+    CHECK_MESSAGE(refused.exit_code == 3, refused.text);
+    CHECK(support::finds(refused.text, "variable-changed", "STAGE"));
+    CHECK(support::finds(refused.text, "variable-changed", "API_TOKEN"));
+    const auto resumed = testbed.natsctl({"resume", "--accept", "variable-changed"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+  }
+
+  TEST_CASE_FIXTURE(KilledRunWithHook, "only a target of a newer natsctl is refused") {
+    const auto stored = base::read_or_empty(target_file());
+    REQUIRE(base::write_file(target_file(),
+                             base::replace_all(stored, "\"format\": 1", "\"format\": 2")));
+    const auto refused = testbed.natsctl({"abort"});
+    CHECK_MESSAGE(refused.has("from a newer natsctl"), refused.text);
+
+    std::filesystem::remove(target_file());  // as in the runs of earlier versions
+    const auto resumed = testbed.natsctl({"resume"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+  }
+}
