@@ -21,6 +21,13 @@ namespace {
 constexpr int kClientPort = 4222;
 const std::string kName = "nats-a";
 
+// `engine sweep` finds the test's PID in it.
+std::string new_engine_id() {
+  static int count = 0;
+  const auto id = fmt::format("natsctl-engine-{}", ::getpid());
+  return ++count == 1 ? id : id + '-' + static_cast<char>('a' + count % 26);
+}
+
 template <class T>
 T value(base::Result<T> result) {
   if (!result) throw std::runtime_error(result.error().what);
@@ -32,7 +39,7 @@ T value(base::Result<T> result) {
 EngineLab::EngineLab(std::string type, EngineAccess access, const std::string& network)
     : type_(std::move(type)),
       access_(access),
-      id_(fmt::format("natsctl-engine-{}", ::getpid())),
+      id_(new_engine_id()),
       network_(network.empty() ? id_ : network),
       own_network_(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) {
   const support::Setup setup;

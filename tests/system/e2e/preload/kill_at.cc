@@ -10,6 +10,7 @@
 //                     "after recovery_started A"          a record of a node
 //                     "after step_started */wait"           that step of any node
 //                     "suspend step_started A/wait"         like "after", but with SIGSTOP
+//                     "suspend-each step_started"           the same at every such record
 #include <array>
 #include <atomic>
 #include <csignal>
@@ -58,7 +59,7 @@ const KillPoint place =
     read_kill_point();          // initialized before main and before any other thread starts
 thread_local bool due = false;  // the line is written but not synced yet
 
-std::atomic<bool> has_suspended = false;  // only the first matching record does that
+std::atomic<bool> has_suspended = false;  // with "suspend", only the first record does that
 
 bool is_journal(int descriptor) {
   std::array<char, 4096> name{};
@@ -100,7 +101,7 @@ int fdatasync(int descriptor) {
   if (!due || result != 0) return result;
   if (place.moment == "after") die();
   due = false;
-  has_suspended = true;
+  has_suspended = place.moment == "suspend";
   ::raise(SIGSTOP);
   return result;
 }
