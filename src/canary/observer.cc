@@ -90,15 +90,12 @@ void Observer::subscribe(const std::string& busy_node) {
   apis_.clear();
   unobserved_.clear();
   auto servers = now;
-  // Skip servers that would reject natsctl, because each failed authentication logs an error.
   std::erase_if(servers.nodes, [&](const auto& entry) {
     const auto& [node, sample] = entry;
     if (has_temp_node)
       return !cluster::gives_access(sample) &&
              !cluster::is_domain_of_temp_node(plan_, now, cluster::domain_of(sample));
-    return node == busy_node ||
-           (sample.varz && (sample.varz->auth_required || sample.varz->tls_required) &&
-            plan_.auth.empty());
+    return node == busy_node || cluster::would_reject_natsctl(plan_, sample);
   });
 
   const auto max_accounts = 2 * cluster::max_concurrent_accounts();  // each keeps a connection

@@ -23,8 +23,9 @@ const findings::Kind kJetStreamUnknown(
     {.id = "jetstream-unknown",
      .severity = findings::Severity::error,
      .why = "natsctl cannot tell which streams depend on this server.",
-     .explanation = "JetStream is enabled on the server, but /jsz did not respond. With a large "
-                    "number of streams or consumers, the request can take several seconds."});
+     .explanation = "JetStream is enabled on the server, but /jsz did not respond, or listed fewer "
+                    "accounts or streams than it counts. With a large number of streams or "
+                    "consumers, the request can take several seconds."});
 
 const findings::Kind kMetaGroupUnhealthy(
     {.id = "meta-group-unhealthy",

@@ -38,6 +38,7 @@ const std::vector<Check>& check_table() {
 
       // JetStream
       {check_jetstream, snapshot, {before_run, before_reload, before_repair, before_replacement}},
+      {check_assignments, servers, {before_run}},
       {check_damage, snapshot, {before_run, before_reload}},
       {check_repair, servers, {before_repair}},
       {check_replacement, live_cluster, {before_replacement}},

@@ -69,4 +69,8 @@ findings::Findings check_content_verification(const Input& input);
 // server before stopping that server.
 findings::Findings check_leaders(const Input& input);
 
+// Reports the streams and consumers that the meta group has assigned, but that no server lists.
+// Covers the accounts that natsctl can access.
+findings::Findings check_assignments(const Input& input);
+
 }  // namespace checks

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/units.h"
+#include "cluster/account_names.h"
 
 #include <algorithm>
 
@@ -110,8 +111,8 @@ std::string RaftGroupView::path() const {
 
 std::string RaftGroupView::account_id() const {
   const auto& accounts = replicas.front().sample->jsz.account_details;
-  const auto at = std::ranges::find(accounts, account, &nats::AccountDetail::name);
-  return at == accounts.end() || at->id.empty() ? account : at->id;
+  const auto* detail = find_by_name(accounts, account);
+  return detail == nullptr || detail->id.empty() ? account : detail->id;
 }
 
 Storage RaftGroupView::storage() const {
@@ -375,6 +376,11 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
     }
     const auto now = leader->sample->jsz.now;
     if (result.taken == base::WallTime() || now < result.taken) result.taken = now;
+  }
+
+  for (const auto& [key, group] : *groups) {
+    if (!group.consumer.empty()) continue;
+    if (const auto id = group.account_id(); is_account_key(id)) result.accounts[id] = group.account;
   }
 
   for (const auto& [node, sample] : snapshot.nodes) {

@@ -29,8 +29,8 @@ struct GroupReplica {
 };
 
 struct RaftGroupView {
-  std::string domain;  // JetStream domain; stream names may repeat across domains
-  std::string account;
+  std::string domain;   // JetStream domain; stream names may repeat across domains
+  std::string account;  // a unique name, see AccountNames
   std::string stream;
   std::string consumer;                // empty if the group is a stream
   std::vector<GroupReplica> replicas;  // ordered by node name

@@ -19,7 +19,8 @@
 // missing data never counts as healthy.
 namespace cluster {
 
-// A node's complete /jsz response, assembled from all pages.
+// A node's complete /jsz response, assembled from all pages. Its accounts have the unique names that
+// AccountNames gives them.
 struct JetStreamSample {
   base::Time requested;                       // when the first request was sent
   base::Time taken;                           // when the last page arrived
@@ -104,12 +105,15 @@ bool has_gateways(const Sample& sample);
 bool has_leafs(const Sample& sample);
 
 class RaftGroupCache;
+class RemovalLog;
 
 // The latest sample of every polled node.
 struct Snapshot {
   std::map<std::string, Sample> nodes;
   // Shared by all snapshots of one poller; may be null. See shared_raft_groups().
   std::shared_ptr<RaftGroupCache> cache = {};
+  // The requests that have removed data, as far as a run observes them; may be null.
+  std::shared_ptr<const RemovalLog> removals = {};
 
   const Sample* find(const std::string& node) const {
     const auto at = nodes.find(node);
@@ -166,6 +170,8 @@ struct JetStreamBaseline {
   // after this time is treated as new, even if the baseline has one with the same name.
   base::WallTime taken{};
   std::map<std::string, std::string> peers = {};  // meta group peers: ID -> name
+  // In operator mode, the names that the keys use for the accounts, by ID. See AccountNames.
+  std::map<std::string, std::string> accounts = {};
   std::map<std::string, StreamBaseline> streams = {};
   std::map<std::string, ConsumerBaseline> consumers = {};
   // Mirrors and sources that were in contact with their origin; see source_name().

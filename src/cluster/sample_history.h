@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/account_names.h"
 #include "cluster/sample.h"
 
 #include <memory>
@@ -61,12 +62,14 @@ class SampleHistory {
     bool has_gateways = false;
     bool has_leafs = false;
     bool has_healthy_jetstream = false;
-    base::nanoseconds jsz_timeout{};
+    std::int64_t subscriptions = 0;
   };
 
   std::set<std::string>
       directly_read;  // R1 streams that served direct gets; kept across server restarts
   std::optional<base::Time> direct_gets_counted;
+  // The nodes of one snapshot must share this object.
+  std::shared_ptr<AccountNames> account_names = std::make_shared<AccountNames>();
   Outline outline;
   std::optional<base::nanoseconds> round_trip;  // fastest /varz response, across restarts
   base::nanoseconds jsz_effort{};  // duration of the last /jsz request, minus the round trip

@@ -174,6 +174,7 @@ void describe_fields(V& v, T& x) {
   v.always("storage", x.storage);
   v.always("config", x.config);
   v.always("api", x.api);
+  v.always("accounts", x.accounts);
   v.always("streams", x.streams);
   v.always("consumers", x.consumers);
   v.always("messages", x.messages);

@@ -53,7 +53,7 @@ struct MetaCluster {
   std::string peer = {};  // peer ID of the leader
   std::vector<RaftPeer> replicas = {};
   int cluster_size = 0;
-  std::optional<std::uint64_t> pending = {};  // 2.10+: entries that are not applied yet
+  std::optional<std::uint64_t> pending = {};  // 2.10+: queued API requests, not Raft entries
 };
 
 struct SequencePair {
@@ -163,8 +163,8 @@ struct StreamDetail {
 };
 
 struct AccountDetail {
-  std::string name = {};
-  std::string id = {};
+  std::string name = {};  // in operator mode, free text from the account's JWT
+  std::string id = {};    // unique
   std::uint64_t memory = 0;
   std::uint64_t storage = 0;
   std::uint64_t reserved_memory = 0;  // 18446744073709551615: no limit
@@ -197,6 +197,7 @@ struct Jsz {
   std::uint64_t storage = 0;
   JetStreamConfig config = {};
   JetStreamApi api = {};
+  std::uint64_t accounts = 0;  // this and the next four are totals of the server, not of the page
   std::uint64_t streams = 0;
   std::uint64_t consumers = 0;
   std::uint64_t messages = 0;

@@ -462,10 +462,15 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
 cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot) {
   base::Clock* const clock = &base::current_clock();
   cluster::Snapshot now;
-  for (const auto& node : snapshot.nodes) {
-    RecordedServer server(node);
-    cluster::SampleHistory history;
-    now.nodes[node.name] = cluster::take_sample(server, node.name, history, *clock);
+  const auto names = std::make_shared<cluster::AccountNames>();
+  for (std::optional<std::uint64_t> revision; revision != names->revision();) {
+    revision = names->revision();
+    for (const auto& node : snapshot.nodes) {
+      RecordedServer server(node);
+      cluster::SampleHistory history;
+      history.account_names = names;
+      now.nodes[node.name] = cluster::take_sample(server, node.name, history, *clock);
+    }
   }
   return now;
 }

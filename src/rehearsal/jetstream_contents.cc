@@ -11,7 +11,9 @@ namespace {
 using base::Json;
 using base::Result;
 
-constexpr std::int64_t kAccountsAPage = 256;  // a page never splits an account
+// Older servers do not sort the first page of /jsz, so one page has all accounts.
+constexpr std::int64_t kAllAccounts = 100'000;
+constexpr auto kListTimeout = std::chrono::seconds(20);
 
 // Returns the servers that share the JetStream of a server: those of its domain, or only itself if
 // it is not clustered.
@@ -113,23 +115,17 @@ Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
   std::vector<JetStreamPage> pages;
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.varz || !cluster::has_jetstream(sample)) continue;
-    for (std::int64_t offset = 0;; offset += kAccountsAPage) {
-      const auto options = Json::object({{"accounts", true},
-                                         {"streams", true},
-                                         {"consumer", true},
-                                         {"config", true},
-                                         {"offset", offset},
-                                         {"limit", kAccountsAPage}});
-      auto answer = poller.request(node, cluster::MonitoringEndpoint::jsz, options);
-      if (!answer) return std::move(answer).error().in(node + ": cannot list the streams");
-
-      const auto accounts = static_cast<std::int64_t>((*answer)["account_details"].items().size());
-      pages.push_back({.server_name = sample.varz->server_name,
-                       .nodes = domain_members(sample, now),
-                       .jsz = *std::move(answer),
-                       .has_gateways = cluster::has_gateways(sample)});
-      if (accounts < kAccountsAPage) break;
-    }
+    const auto options = Json::object({{"accounts", true},
+                                       {"streams", true},
+                                       {"consumer", true},
+                                       {"config", true},
+                                       {"limit", kAllAccounts}});
+    auto answer = poller.request(node, cluster::MonitoringEndpoint::jsz, options, kListTimeout);
+    if (!answer) return std::move(answer).error().in(node + ": cannot list the streams");
+    pages.push_back({.server_name = sample.varz->server_name,
+                     .nodes = domain_members(sample, now),
+                     .jsz = *std::move(answer),
+                     .has_gateways = cluster::has_gateways(sample)});
   }
   return merge_streams(pages);
 }

@@ -52,6 +52,8 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
   const std::vector<std::string> followed(jetstream.followed.begin(), jetstream.followed.end());
 
   auto json = Json::object({{"taken", to_json(jetstream.taken)}, {"peers", std::move(peers)}});
+  if (!jetstream.accounts.empty())
+    json.set("accounts", Json(Json::Object(jetstream.accounts.begin(), jetstream.accounts.end())));
   json.set("streams", Json(std::move(streams)));
   json.set("consumers", Json(std::move(consumers)));
   if (!followed.empty()) json.set("followed", Json(followed));
@@ -72,6 +74,8 @@ cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
   cluster::JetStreamBaseline jetstream{.taken = time_from_json(json["taken"])};
   for (const auto& [id, name] : json["peers"].fields())
     jetstream.peers[id] = name.text();
+  for (const auto& [id, name] : json["accounts"].fields())
+    jetstream.accounts[id] = name.text();
   for (const auto& [name, list] : json["streams"].fields()) {
     jetstream.streams[name] = {
         .messages = item_or_null(list, 0).unsigned_integer(),

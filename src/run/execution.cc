@@ -515,6 +515,7 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
     if (is_first) baseline[cluster::kWholeCluster].jetstream = baseline[node].jetstream;
     if (state().before.empty()) baseline[node].jetstream.reset();
   }
+  context.poller.keep_account_names(baseline);
   context.flows->remember_streams(baseline);
   return recorder.record({.data = BaselineRecorded{std::move(baseline)}});
 }

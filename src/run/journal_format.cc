@@ -19,8 +19,12 @@ void migrate_to_format_1(base::Json& event) {
 // Format 2 added the direction to the run records in `run_started`. record_from_json() reads both.
 void migrate_to_format_2(base::Json&) {}
 
+// Format 3 added the IDs of JWT accounts to the JetStream baselines. Without them, a resumed run
+// finds its accounts by name (cluster::AccountNames::keep()).
+void migrate_to_format_3(base::Json&) {}
+
 // Each entry converts the format that is its index to the next one.
-constexpr std::array kMigrations = {migrate_to_format_1, migrate_to_format_2};
+constexpr std::array kMigrations = {migrate_to_format_1, migrate_to_format_2, migrate_to_format_3};
 static_assert(kMigrations.size() == kJournalFormat, "each format needs a migration");
 
 }  // namespace

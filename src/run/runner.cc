@@ -231,6 +231,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                                .stop_cleanup = base::wait_context().stop_cleanup,
                                .keep_alive = [this] { run_.leases.keep(); }});
   run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
+  run_.context.poller.keep_account_names(state().before);
   run_.context.flows->remember_streams(state().before);
   platform::invalidate_cached_facts();
   auto outcome = work();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/jetstream_api.h"
 
+#include "cluster/account_names.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 
@@ -202,15 +203,45 @@ Result<void> JetStreamApi::set_replicas(const RaftGroupView& group, Json config,
   return {};
 }
 
-Result<std::vector<std::string>> JetStreamApi::stream_names(const std::string& account) {
-  std::vector<std::string> names;
-  for (;;) {
-    const auto offset = Json::object({{"offset", std::uint64_t{names.size()}}});
-    const auto page = TRY(send(account, "$JS.API.STREAM.NAMES", offset, kApiTimeout));
-    const auto more = page["streams"].texts();
-    names.insert(names.end(), more.begin(), more.end());
-    if (more.empty() || names.size() >= page["total"].unsigned_integer()) return names;
+// The list is sorted, so deleting an entry between two requests would hide another one. Pages
+// therefore overlap, and the offset goes back until they do.
+Result<std::vector<std::string>> JetStreamApi::list_names(const std::string& account,
+                                                          const std::string& subject,
+                                                          const char* field) {
+  constexpr std::uint64_t kOverlap = 16;
+  std::set<std::string> names;
+  for (std::uint64_t offset = 0;;) {
+    const auto page = TRY(send(account, subject, Json::object({{"offset", offset}}), kApiTimeout));
+    const auto more = page[field].texts();
+    if (offset > 0 && (more.empty() || more.front() > *names.rbegin())) {
+      offset -= std::min(offset, kOverlap);
+      continue;
+    }
+    names.insert(more.begin(), more.end());
+    const auto total = page["total"].unsigned_integer();
+    if (offset + more.size() >= total) return std::vector(names.begin(), names.end());
+    if (more.size() <= kOverlap)
+      return Error(ErrorCode::protocol,
+                   fmt::format("{} counts {} entries, but lists {}", subject, total, names.size()));
+    offset += more.size() - kOverlap;
   }
+}
+
+Result<std::vector<std::string>> JetStreamApi::stream_names(const std::string& account) {
+  return list_names(account, "$JS.API.STREAM.NAMES", "streams");
+}
+
+Result<std::vector<std::string>> JetStreamApi::consumer_names(const std::string& account,
+                                                              const std::string& stream) {
+  return list_names(account, "$JS.API.CONSUMER.NAMES." + stream, "consumers");
+}
+
+std::set<std::string> JetStreamApi::accounts_with_credentials() const {
+  std::set<std::string> ids;
+  for (const auto& [account, auth] : credentials_) {
+    if (is_account_key(account)) ids.insert(account);
+  }
+  return ids;
 }
 
 Result<void> JetStreamApi::subscribe(const std::string& account,

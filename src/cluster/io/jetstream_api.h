@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,9 @@ class JetStreamApi {
 
   bool has_every_account() const { return access_.has_value(); }
 
+  // Returns the IDs of the accounts that were passed to of_some_accounts().
+  std::set<std::string> accounts_with_credentials() const;
+
   // Returns whether this client has credentials for the stream's account. Finding a stream with the
   // same name does not prove this, because names are unique only within an account.
   base::Result<bool> has(const RaftGroupView& stream);
@@ -75,9 +79,11 @@ class JetStreamApi {
                                const std::string& subject,
                                std::function<void(const net::Message&)> handler);
 
-  // Returns all streams that the meta group has assigned, whether or not a running server hosts
-  // them.
+  // Return all streams or consumers that the meta group has assigned, whether or not a running
+  // server hosts them.
   base::Result<std::vector<std::string>> stream_names(const std::string& account);
+  base::Result<std::vector<std::string>> consumer_names(const std::string& account,
+                                                        const std::string& stream);
 
   // Returns the account's usage and limits.
   base::Result<base::Json> account_info(const std::string& account);
@@ -98,6 +104,9 @@ class JetStreamApi {
 
   base::Result<Connection> connection_to(const std::string& account);
   void close_idle_connections();
+  base::Result<std::vector<std::string>> list_names(const std::string& account,
+                                                    const std::string& subject,
+                                                    const char* field);
   base::Result<base::Json> send(const std::string& account,
                                 const std::string& subject,
                                 const base::Json& payload,

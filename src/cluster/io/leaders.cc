@@ -100,6 +100,11 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
   return JetStreamApi::of_some_accounts(servers, credentials_by_account(plan.auth, snapshot));
 }
 
+bool would_reject_natsctl(const plan::Plan& plan, const Sample& sample) {
+  return sample.varz && (sample.varz->auth_required || sample.varz->tls_required) &&
+         plan.auth.empty();
+}
+
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys) {
   std::size_t streams = 0;
   for (const auto& key : keys)

@@ -39,4 +39,8 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
 // Returns a count such as "12 streams and 3 consumers".
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys);
 
+// Returns whether the server requires credentials that the plan does not have. Optional work should
+// then not connect, because each failed authentication logs an error.
+bool would_reject_natsctl(const plan::Plan& plan, const Sample& sample);
+
 }  // namespace cluster

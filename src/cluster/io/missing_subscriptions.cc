@@ -37,10 +37,10 @@ const RaftGroupView* owning_stream(const MissingInterest& missing,
   const auto& own = subscriptions.servers.at(missing.at).own;
   for (const auto& key : leaders.led_by(missing.at)) {
     const auto& group = leaders.groups.at(key);
-    if (!group.consumer.empty() || group.account != missing.subscriber.account) continue;
+    if (!group.consumer.empty() || group.account_id() != missing.subscriber.account) continue;
     const auto& config = group.leader()->stream->config;
     for (const auto& subject : config.subjects) {
-      const auto at = own.find({group.account, subject});
+      const auto at = own.find({missing.subscriber.account, subject});
       if (at != own.end() && at->second.contains(missing.subscriber)) return &group;
     }
   }

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "base/units.h"
 
+#include <cstdint>
 #include <string>
 
 namespace cluster {
@@ -67,6 +68,9 @@ class MonitoringClient {
   virtual base::Result<base::Json> request(MonitoringEndpoint endpoint,
                                            const base::Json& options,
                                            base::nanoseconds timeout) = 0;
+
+  // Returns the size above which a response must not be requested.
+  virtual std::uint64_t max_response_bytes() const { return UINT64_MAX; }
 };
 
 }  // namespace cluster

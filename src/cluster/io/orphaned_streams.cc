@@ -1,25 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/orphaned_streams.h"
 
+#include "base/workers.h"
 #include "cluster/io/leaders.h"
+
+#include <algorithm>
 
 namespace cluster {
 
 namespace {
 
-// Returns the names of the streams that the servers have, for each account with JetStream.
-std::map<std::string, std::set<std::string>> streams_by_account(const Snapshot& now,
-                                                                const std::string& domain) {
-  std::map<std::string, std::set<std::string>> accounts;
+using Streams = std::map<std::string, std::set<std::string>>;  // with their consumers
+
+// Returns what the servers run, for each account that `api` may reach. If the account of its user
+// is unknown, returns the streams of all accounts under an empty name.
+std::map<std::string, Streams> streams_by_account(const Snapshot& now,
+                                                  const std::string& domain,
+                                                  const JetStreamApi& api) {
+  std::map<std::string, Streams> accounts;
+  auto unlisted = api.accounts_with_credentials();
+  const bool selects_account = api.has_every_account() || !unlisted.empty();
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.jetstream || domain_of(sample) != domain) continue;
     for (const auto& account : sample.jetstream->jsz.account_details) {
-      auto& names = accounts[account.name];
-      for (const auto& stream : account.stream_detail)
-        names.insert(stream.name);
+      unlisted.erase(account.id);
+      auto& streams = accounts[account.name];
+      for (const auto& stream : account.stream_detail) {
+        auto& consumers = streams[stream.name];
+        for (const auto& consumer : stream.consumer_detail)
+          consumers.insert(consumer.name);
+      }
     }
   }
-  return accounts;
+  // In operator mode, a server lists only the accounts that it has loaded.
+  for (const auto& id : unlisted)
+    accounts.try_emplace(id);
+  if (selects_account || accounts.size() == 1) return accounts;
+
+  Streams all;
+  for (auto& [account, streams] : accounts) {
+    for (auto& [stream, consumers] : streams)
+      all[stream].merge(consumers);
+  }
+  return {{"", all}};
+}
+
+// An account with tiers may count its consumers only per tier.
+std::uint64_t count_assigned_consumers(const base::Json& account_info) {
+  std::uint64_t in_tiers = 0;
+  for (const auto& [name, tier] : account_info["tiers"].fields())
+    in_tiers += tier["consumers"].unsigned_integer();
+  return std::max(in_tiers, account_info["consumers"].unsigned_integer());
+}
+
+base::Result<OrphanedStreams> compare_account(JetStreamApi& api,
+                                              const std::string& account,
+                                              const Streams& running,
+                                              Orphans scope) {
+  const auto prefix = account.empty() ? "" : account + "/";
+  const auto assigned = TRY(api.stream_names(account));
+  OrphanedStreams orphaned;
+  std::uint64_t running_consumers = 0;
+  for (const auto& stream : assigned) {
+    if (const auto at = running.find(stream); at != running.end()) {
+      running_consumers += at->second.size();
+    } else {
+      orphaned.names.push_back(prefix + stream);
+    }
+  }
+  if (scope == Orphans::streams || assigned.empty() ||
+      count_assigned_consumers(TRY(api.account_info(account))) <= running_consumers)
+    return orphaned;
+
+  for (const auto& stream : assigned) {
+    const auto consumers = api.consumer_names(account, stream);
+    if (!consumers && consumers.error().code == base::ErrorCode::not_found) continue;
+    if (!consumers) return consumers.error();
+    for (const auto& consumer : *consumers) {
+      if (!running.contains(stream) || !running.at(stream).contains(consumer))
+        orphaned.names.push_back(prefix + stream + "/" + consumer);
+    }
+  }
+  return orphaned;
 }
 
 }  // namespace
@@ -27,29 +89,24 @@ std::map<std::string, std::set<std::string>> streams_by_account(const Snapshot& 
 OrphanedStreams find_orphaned_streams(const plan::Plan& plan,
                                       const Poller& poller,
                                       const Snapshot& now,
-                                      const std::string& domain) {
+                                      const std::string& domain,
+                                      Orphans scope) {
   auto api = open_api(plan, poller, now, domain);
   if (!api) return {};
-  auto accounts = streams_by_account(now, domain);
-  const bool reaches_all = api->has_every_account() || accounts.size() == 1;
-  if (!reaches_all) {
-    // The user's account is unknown, so compare against the streams of all accounts.
-    std::set<std::string> all;
-    for (auto& [account, names] : accounts)
-      all.merge(names);
-    accounts = {{"", all}};
+  const auto running = streams_by_account(now, domain, *api);
+  std::vector<std::string> accounts;
+  for (const auto& [account, streams] : running)
+    accounts.push_back(account);
+
+  OrphanedStreams all{.names = {}, .is_complete = !running.contains("")};
+  const auto compare = [&](const std::string& account) {
+    return compare_account(*api, account, running.at(account), scope);
+  };
+  for (const auto& some : base::map_concurrently(accounts, max_concurrent_accounts(), compare)) {
+    all.is_complete = all.is_complete && some;
+    if (some) all.names.insert(all.names.end(), some->names.begin(), some->names.end());
   }
-  OrphanedStreams orphaned{.names = {}, .is_complete = reaches_all};
-  for (const auto& [account, running] : accounts) {
-    const auto known = api->stream_names(account);
-    orphaned.is_complete = orphaned.is_complete && known;
-    if (!known) continue;
-    for (const auto& name : *known) {
-      if (!running.contains(name))
-        orphaned.names.push_back(account.empty() ? name : account + "/" + name);
-    }
-  }
-  return orphaned;
+  return all;
 }
 
 }  // namespace cluster

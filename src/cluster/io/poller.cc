@@ -119,6 +119,7 @@ struct Poller::State {
   base::Clock& clock;
   const plan::Auth auth;
   const std::shared_ptr<RaftGroupCache> cache = std::make_shared<RaftGroupCache>();
+  const std::shared_ptr<AccountNames> account_names = std::make_shared<AccountNames>();
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
   bool has_access = false;  // to the system account; mutex protects this and all members below
@@ -131,6 +132,7 @@ struct Poller::State {
   bool is_stopping = false;
   bool ignores_jetstream = false;
   int scaling_guards = 0;
+  std::uint64_t names_revision = 0;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
   std::uint64_t leader_wakeups = 0;
@@ -255,8 +257,17 @@ struct Poller::State {
                                                    : poller.silence + (poller.finished - started);
     poller.latest = std::move(sample);
     poller.completed = requested;
+    outdate_renamed_samples();
     polled.notify_all();
     if (due(poller) < leader_wakes_at) wake_leader();
+  }
+
+  // Makes the next polls fetch /jsz if an account's name has changed. Requires the mutex.
+  void outdate_renamed_samples() {
+    const auto revision = account_names->revision();
+    if (std::exchange(names_revision, revision) == revision) return;
+    for (auto& [node, poller] : pollers)
+      poller->jetstream_after = clock.now();
   }
 
   // Returns the node's connection count at the last poll, or 0 if unknown.
@@ -287,6 +298,7 @@ void Poller::add(const plan::Node& node) {
   remove(node.name);
   auto poller = std::make_shared<NodePoller>();
   poller->node = node;
+  poller->history.account_names = state_->account_names;
   poller->server = state_->make_client(node);
   poller->finished = base::current_clock().now() + kFirstPollDelay - kNormalInterval;
   const std::lock_guard lock(state_->mutex);
@@ -339,7 +351,24 @@ void Poller::keep_samples_for(base::nanoseconds duration) {
   state_->kept_for = duration;
 }
 
+void Poller::keep_account_names(const Baseline& recorded) {
+  for (const auto& [node, baseline] : recorded) {
+    if (baseline.jetstream) state_->account_names->keep(*baseline.jetstream);
+  }
+  const std::lock_guard lock(state_->mutex);
+  state_->outdate_renamed_samples();
+}
+
+// All samples of a snapshot must use the same name for an account.
 Snapshot Poller::fetch(const Freshness& freshness) {
+  for (;;) {
+    const auto revision = state_->account_names->revision();
+    auto snapshot = fetch_once(freshness);
+    if (state_->account_names->revision() == revision) return snapshot;
+  }
+}
+
+Snapshot Poller::fetch_once(const Freshness& freshness) {
   const auto jetstream_after = state_->clock.now() - freshness.max_jetstream_age;
   std::unique_lock lock(state_->mutex);
   std::vector<PollRequest> requests;

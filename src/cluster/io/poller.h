@@ -61,6 +61,9 @@ class Poller {
   // Like fetch(), for a caller that needs only the effect on cached() and system().
   void refresh(const Freshness& freshness = {}) { static_cast<void>(fetch(freshness)); }
 
+  // Keeps the account names that a run has recorded; see AccountNames::keep().
+  void keep_account_names(const Baseline& recorded);
+
   // Sets whether to ignore JetStream. While it is ignored, polls report every server as running
   // without JetStream. See playbook::Steps::toggles_jetstream.
   void ignore_jetstream(bool is_ignored);
@@ -105,6 +108,8 @@ class Poller {
   SystemAccount* system() const;
 
  private:
+  Snapshot fetch_once(const Freshness& freshness);
+
   struct State;
   std::unique_ptr<State> state_;
 };

@@ -25,6 +25,10 @@ class SystemMonitoringClient final : public MonitoringClient {
                                    const base::Json& options,
                                    base::nanoseconds timeout) override;
 
+  // A server closes a client or route connection that has more data pending.
+  // Source: nats-server server/const.go, MAX_PENDING_SIZE.
+  std::uint64_t max_response_bytes() const override { return std::uint64_t{64} << 20U; }
+
  private:
   // Returns the server's ID. Performs a new lookup if no ID is cached, or if the cached ID is the
   // stale one passed in `outdated`.

@@ -4,13 +4,13 @@
 #include "base/wait.h"
 #include "cluster/client_library.h"
 #include "cluster/io/fetch_interest.h"
+#include "cluster/io/fetch_jsz.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
 #include <atomic>
 #include <functional>
-#include <iterator>
 
 namespace cluster {
 
@@ -27,8 +27,7 @@ constexpr int kMaxClients = 256;  // limit of connz; its total includes all clie
 
 constexpr int kClosedClientsPerSample = 256;  // closed connections, latest first
 
-constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits an account
-// Timeout per page. It grows with the subscription count, since each stream and consumer has
+// Timeout per page of jsz. It grows with the subscription count, since each stream and consumer has
 // several.
 constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);
 constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microseconds(50);
@@ -98,28 +97,6 @@ void remove_groups_of_unnamed_server(nats::Jsz& jsz) {
   }
 }
 
-// Fetches all pages and merges them into one response.
-Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout) {
-  nats::Jsz result;
-  for (int offset = 0;; offset += kAccountsPerPage) {
-    const auto options = Json::object({{"accounts", true},
-                                       {"streams", true},
-                                       {"consumer", true},
-                                       {"config", true},
-                                       {"offset", offset},
-                                       {"limit", kAccountsPerPage}});
-    auto page = TRY(fetch_endpoint<nats::Jsz>(server, MonitoringEndpoint::jsz, options, timeout));
-    auto& accounts = page.account_details;
-    const bool last = accounts.size() < static_cast<std::size_t>(kAccountsPerPage);
-    if (offset == 0) {
-      result = std::move(page);
-    } else {
-      std::move(accounts.begin(), accounts.end(), std::back_inserter(result.account_details));
-    }
-    if (last) return result;
-  }
-}
-
 // Returns the streams known to have served no direct gets. Each stream has a subscription for them,
 // so /subsz counts them. Verified with 2.11.17, 2.12.15 and 2.15.1.
 std::set<std::string> find_unread_streams(const std::vector<nats::SubInfo>& subscriptions) {
@@ -156,7 +133,7 @@ void add_directly_read(std::set<std::string>& paths,
                          subscriptions <= kSubscriptionsPerRequest * std::ssize(streams);
   const auto all = lists_all ? fetch_all_subscriptions(server) : std::nullopt;
   for (const auto& [account, names] : streams) {
-    const auto& id = account->id.empty() ? account->name : account->id;
+    const auto& id = account->id;
     std::set<std::string> unread;
     if (all && all->contains(id)) {
       unread = find_unread_streams(all->at(id));
@@ -224,6 +201,7 @@ class Poll {
         (!has_leafs(sample_) || store(sample_.leafz, leafz_.get()));
     const auto before_jsz = clock_.now();
     if (is_responding && has_jetstream(sample_)) read_jetstream();
+    if (sample_.healthz) history_.account_names->apply(*sample_.healthz);
     was_jsz_slow_ = clock_.now() - before_jsz > kMaxJszDelay;
     // While a server is recovering its streams, /healthz must be fetched before /jsz.
     outline_.has_healthy_jetstream =
@@ -288,9 +266,8 @@ class Poll {
                 .has_new_auth_results = history_.needs_auth_results(*sample_.varz, clock_.now()),
                 .has_gateways = has_gateways(sample_),
                 .has_leafs = has_leafs(sample_),
-                .jsz_timeout = kJszTimeout + kJszTimeoutPerSubscription *
-                                                 sample_.varz->subscriptions.value_or(0)};
-    jsz_timeout_ = outline_.jsz_timeout;
+                .subscriptions = sample_.varz->subscriptions.value_or(0)};
+    subscriptions_ = outline_.subscriptions;
     send_ahead();
     return true;
   }
@@ -334,6 +311,7 @@ class Poll {
     const auto effort = std::min(previous_effort, history_.jsz_effort);
     const auto groups = static_cast<std::int64_t>(data->jsz.streams + data->jsz.consumers);
     const auto interval = std::max(kJszIntervalPerGroup * groups, effort * kJszIdleFactor);
+    history_.account_names->apply(data->jsz);
     sort_by_name(data->jsz);
     remove_groups_of_unnamed_server(data->jsz);
     // Recount direct gets only on a healthy server. A starting server has not subscribed yet.
@@ -347,6 +325,7 @@ class Poll {
     }
     data->directly_read = history_.directly_read;
     data->healthz = sample_.healthz;
+    if (data->healthz) history_.account_names->apply(*data->healthz);
     history_.store_jetstream(
         *std::move(data), std::min(interval, kMaxJszInterval) * SampleHistory::kBackgroundSlowdown);
   }
@@ -359,7 +338,9 @@ class Poll {
 
   Result<JetStreamSample> fetch_jetstream() const {
     const auto requested = clock_.now();
-    auto jsz = TRY(fetch_jsz(server_, jsz_timeout_));
+    const std::int64_t subscriptions = subscriptions_;
+    const auto timeout = kJszTimeout + kJszTimeoutPerSubscription * subscriptions;
+    auto jsz = TRY(fetch_jsz(server_, timeout, subscriptions));
     return JetStreamSample{requested, clock_.now(), std::move(jsz)};
   }
 
@@ -376,7 +357,7 @@ class Poll {
   const Scope scope_;
   const base::Time started_ = clock_.now();
   SampleHistory::Outline outline_ = history_.outline;
-  std::atomic<base::nanoseconds> jsz_timeout_ = outline_.jsz_timeout;
+  std::atomic<std::int64_t> subscriptions_ = outline_.subscriptions;
   std::atomic<bool> skips_assets_ =
       options_.health == HealthCheck::server_only && outline_.has_healthy_jetstream;
   Sample sample_;

@@ -130,10 +130,10 @@ Json call_jetstream(World& world, const std::string& subject, const Json& reques
     });
   }
   if (subject == "STREAM.NAMES") {
-    auto names = Json::array();
+    auto names = world.stranded_streams;
     for (const auto& stream : jetstream.streams)
-      names.push(stream.name);
-    return Json::object({{"total", std::ssize(jetstream.streams)}, {"streams", names}});
+      names.push_back(stream.name);
+    return Json::object({{"total", std::ssize(names)}, {"streams", names}});
   }
   // A consumer follows the leader of its stream.
   if (subject.starts_with("CONSUMER.LEADER.STEPDOWN.")) return Json::object({{"success", true}});

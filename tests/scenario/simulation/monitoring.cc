@@ -197,8 +197,12 @@ void forget_leaders(const Host& host, nats::Jsz& jsz) {
   }
 }
 
-// Moves the streams to their accounts, and keeps the requested account or page.
-nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options) {
+// Moves the streams to their accounts, and keeps the requested account or page. Old versions do not sort the first page.
+nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options, const Host& host) {
+  const auto version = *nats::Version::parse(host.server->varz.version);
+  const bool sorts_first_page =
+      version >= nats::Version{2, 11, 2} ||
+      (version >= nats::Version{2, 10, 28} && version < nats::Version{2, 11, 0});
   if (world.accounts.empty() || jsz.account_details.empty()) return jsz;
   auto global = std::move(jsz.account_details.front());
   std::map<std::string, nats::AccountDetail> accounts;
@@ -209,12 +213,20 @@ nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options)
   auto skipped = number_option(options, "offset", 0);
   const auto limit = number_option(options, "limit", 1024);
   const auto wanted = options["acc"].text(options["account"].text());
+  const bool is_sorted = skipped > 0 || sorts_first_page;
+  jsz.accounts = accounts.size();
   jsz.account_details.clear();
-  for (auto& [name, account] : accounts) {
+  const auto add = [&](auto& entry) {
+    auto& [name, account] = entry;
     account.name = account.id = name;
     if ((wanted.empty() || wanted == name) && --skipped < 0 &&
         std::ssize(jsz.account_details) < limit)
       jsz.account_details.push_back(std::move(account));
+  };
+  if (is_sorted) {
+    std::for_each(accounts.begin(), accounts.end(), add);
+  } else {
+    std::for_each(accounts.rbegin(), accounts.rend(), add);
   }
   return jsz;
 }
@@ -305,7 +317,8 @@ Json monitor(const World& world,
   if (endpoint == "connz") return connz_of(world, host, options);
   if (endpoint == "healthz") return healthz_of(world, host);
   if (endpoint == "jsz")
-    return with_meta_snapshot(world, host, split_accounts(world, jsz_of(world, host), options));
+    return with_meta_snapshot(
+        world, host, split_accounts(world, jsz_of(world, host), options, host));
   auto response = Json::object({{"server_id", host.server->id}});
   if (endpoint == "accountz") {
     auto accounts = host.server->config.accounts();

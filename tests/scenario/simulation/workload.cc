@@ -219,7 +219,8 @@ bool Scenario::change_workload(const Words& words) {
   } else if (words[0] == "scale") {
     stream->copies = base::split(option(words, "on"), ',');
     replicas_[stream->name] = stream->replicas = static_cast<int>(stream->copies.size());
-  } else if (words[0] == "delete") {
+  } else if (words[0] == "delete" || words[0] == "strand") {
+    if (words[0] == "strand") world().stranded_streams.push_back(stream->name);
     streams.erase(stream);
   } else {
     return change_traffic(world(), *stream, words);

@@ -167,11 +167,12 @@ class World {
   int max_open_connections = 0;
 
   base::nanoseconds election_time{};
-  std::uint64_t unlisted_consumers = 0;  // on each server; /jsz only counts them
-  std::string unhealthy_stream;          // fails /healthz on every server
-  bool is_natsctl_dead = false;          // its requests no longer arrive
-  int changes = 0;                       // that natsctl has requested
-  std::vector<std::string> violations;   // of invariants
+  std::vector<std::string> stranded_streams;  // assigned by the meta group, but on no server
+  std::uint64_t unlisted_consumers = 0;       // on each server; /jsz only counts them
+  std::string unhealthy_stream;               // fails /healthz on every server
+  bool is_natsctl_dead = false;               // its requests no longer arrive
+  int changes = 0;                            // that natsctl has requested
+  std::vector<std::string> violations;        // of invariants
   std::function<void()> before_request = [] {};
   std::function<void(const Host&)> before_stop = [](const Host&) {};  // that natsctl requests
   std::function<void(const Host&)> before_reload = [](const Host&) {};

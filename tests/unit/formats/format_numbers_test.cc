@@ -68,7 +68,9 @@ std::vector<run::EventData> make_each_event(std::index_sequence<kIndex...>) {
 // Events with the optional parts and lists that the released journals leave empty.
 std::vector<run::EventData> make_rare_events() {
   run::Ending ending{.traffic = probe::ProbeResult(), .remedies = {cluster::RemedyCommand()}};
-  return {run::RunStarted{.predecessor = make_full_record()},
+  const cluster::JetStreamBaseline of_tenants{.accounts = {{"AKEY", "prod"}}};
+  return {run::BaselineRecorded{{{"A", {.jetstream = of_tenants}}}},
+          run::RunStarted{.predecessor = make_full_record()},
           run::FindingsRecorded{.findings = {findings::Finding()}},
           run::ClusterSampled{.gaps = probe::Gaps()},
           run::ReplicasRecorded{make_full_record().scaled},
