@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/workers.h"
 #include "cluster/io/leaders.h"
+#include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
 #include "findings/acceptances.h"
 
@@ -60,6 +61,14 @@ base::Result<Arrivals> fetch_arrivals(const cluster::Poller& poller,
   return arrivals;
 }
 
+base::WallTime earliest_server_time(const cluster::Snapshot& now) {
+  auto earliest = base::WallTime::max();
+  for (const auto& [node, sample] : now.nodes) {
+    if (sample.varz) earliest = std::min(earliest, sample.varz->now);
+  }
+  return earliest;
+}
+
 }  // namespace
 
 base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& stream,
@@ -70,14 +79,19 @@ base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& 
   if (!api) return api.error();
   if (!TRY(api->has(stream)))
     return base::Error(base::ErrorCode::refused, "the stream is in a different account");
-  return api->subscribe(stream.account,
-                        kApiAdvisorySubject,
-                        [inbox = inbox_, account = stream.account](const net::Message& message) {
-                          auto call = parse_api_advisory(account, message.data);
-                          const std::lock_guard lock(inbox->mutex);
-                          if (call && inbox->calls.size() < kMaxQueuedCalls)
-                            inbox->calls.push_back(*std::move(call));
-                        });
+  const auto removals = poller_.removals();
+  const auto receive = [inbox = inbox_, removals, domain = stream.domain, account = stream.account](
+                           const net::Message& message) {
+    removals->add(domain, account, message.data);
+    auto call = parse_api_advisory(account, message.data);
+    const std::lock_guard lock(inbox->mutex);
+    if (call && inbox->calls.size() < kMaxQueuedCalls) inbox->calls.push_back(*std::move(call));
+  };
+  auto is_connected = TRY(api->subscribe(stream.account, kApiAdvisorySubject, receive));
+  removals->watch(stream, earliest_server_time(poller_.cached()), std::move(is_connected));
+  // The advisory of this request shows that the subscription works.
+  if (stream.leader()) static_cast<void>(api->request(stream, "INFO"));
+  return {};
 }
 
 void Observer::subscribe(const std::string& busy_node) {
@@ -100,7 +114,9 @@ void Observer::subscribe(const std::string& busy_node) {
 
   const auto max_accounts = 2 * cluster::max_concurrent_accounts();  // each keeps a connection
   std::set<std::pair<std::string, std::string>> accounts;
-  for (const auto& [key, group] : cluster::raft_groups(now)) {
+  const auto groups = cluster::shared_raft_groups(now);
+  poller_.removals()->remember_settings(*groups);
+  for (const auto& [key, group] : *groups) {
     if (!accounts.emplace(group.domain, group.account).second) continue;
     if (accounts.size() > max_accounts || !subscribe_to_account(group, servers))
       unobserved_.insert(group.account);

@@ -8,7 +8,8 @@
 
 namespace canary {
 
-// Collects data for the canary analysis during a run. Never changes the cluster. Not thread-safe.
+// Collects data for the canary analysis and for the poller's RemovalLog during a run. Never changes
+// the cluster. Not thread-safe.
 class Observer {
  public:
   // The arguments must outlive the observer.

@@ -21,8 +21,9 @@ const findings::Kind kDataLost(
          "gone after it restarted. No limit, ack or API request explains the loss. Files in the "
          "store may have been damaged or deleted earlier, which only becomes visible at the next "
          "startup.\n\nCheck the server's log, and restore the lost data from a backup. Inspect the "
-         "stores on the other servers before you continue. This finding can also appear if an "
-         "application deletes data just before the server stops.",
+         "stores on the other servers before you continue. If natsctl cannot "
+         "receive the account's API advisories, this finding can also appear when an application "
+         "deletes data just before the server stops, or just after it starts.",
      .turns_off_check = true});
 
 namespace {

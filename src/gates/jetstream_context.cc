@@ -98,6 +98,7 @@ JetStreamContext make_jetstream_context(const GateContext& context, const std::s
     if (!jetstream.is_unavailable(node)) jetstream.samples.nodes[node] = context.now.nodes.at(node);
   }
   jetstream.samples.cache = context.now.cache;
+  jetstream.samples.removals = context.now.removals;
   jetstream.groups = cluster::shared_raft_groups(jetstream.samples);
   jetstream.before =
       cluster::shared_raft_groups(jetstream.samples, cluster::SampleSelection::previous);

@@ -318,11 +318,11 @@ void check_restart(LimitedResults& problems,
                    const JetStreamContext& jetstream,
                    const std::string& node,
                    const std::set<std::string>& reported) {
-  const auto add = [&](const std::string& what, const std::string& path) {
+  const auto add = [&](const std::string& what, const std::string& path, bool is_certain) {
     problems.add({node,
                   what,
                   "no data loss",
-                  Persistence::permanent,
+                  is_certain ? Persistence::permanent : Persistence::transient,
                   "check the server log on " + node + " and see `natsctl explain data-lost`"},
                  cluster::kDataLost,
                  path);
@@ -332,14 +332,14 @@ void check_restart(LimitedResults& problems,
   if (before == context.before.end()) return;
   // Keep reporting losses found before the run paused. Later API requests cannot explain them.
   auto known = before->second.lost;
-  for (const auto& [key, what] : find_restart_losses(context, jetstream, node)) {
-    if (!reported.contains(key)) add(what, cluster::path_of(key));
+  for (const auto& [key, what, is_certain] : find_restart_losses(context, jetstream, node)) {
+    if (!reported.contains(key)) add(what, cluster::path_of(key), is_certain);
     known.erase(cluster::path_of(key));
   }
 
   for (const auto& path : known) {
     if (!context.plan.policy.accept.covers(cluster::kDataLost.id, path))
-      add(path + " lost data during the restart", path);
+      add(path + " lost data during the restart", path, true);
   }
 }
 

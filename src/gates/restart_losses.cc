@@ -1,28 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/restart_losses.h"
 
+#include "base/excess.h"
 #include "base/text.h"
 #include "cluster/data_loss.h"
+#include "cluster/removal_log.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include <fmt/core.h>
 
-// The comparison first collects everything that is missing since the stop, and then discards what
-// an application could have deleted. It relies on the API request counters in /jsz, which show how
-// many requests a server has handled but not what they did. Ambiguous differences are discarded: a
-// reported loss fails the gate immediately, and routine deletes must not stop an upgrade.
 namespace gates {
 
 namespace {
 
 using cluster::JetStreamBaseline;
 using cluster::RaftGroups;
+using Period = cluster::RemovalLog::Period;
 
 // If the server started this long after the pre-stop baseline, the baseline is too old to use.
 constexpr auto kMaxRestartTime = std::chrono::minutes(15);
+// Allows for the delivery of an advisory, and for the clocks of different servers.
+constexpr auto kAdvisoryDelay = std::chrono::seconds(2);
+// A server that stops may delete a few messages without responding.
+constexpr std::uint64_t kMaxUnansweredDeletions = 10;
 
 // Returns the stream key for a consumer, or the account key for a stream.
 std::string parent_of(const std::string& key) {
@@ -48,6 +52,18 @@ std::set<std::string> find_changing_parents(const JetStreamBaseline& first,
   return parents;
 }
 
+// Returns the samples as they were at `time`. Omits the servers that had not been polled by then.
+cluster::Snapshot samples_at(cluster::Snapshot samples, base::Time time) {
+  for (auto& [node, sample] : samples.nodes) {
+    auto all = sample.jetstream_earlier;
+    all.insert(all.begin(), {sample.jetstream, sample.jetstream_before});
+    const auto then =
+        std::ranges::find_if(all, [&](const auto& one) { return one && one->taken <= time; });
+    sample.jetstream = then == all.end() ? nullptr : *then;
+  }
+  return samples;
+}
+
 class RestartComparison {
  public:
   RestartComparison(const GateContext& context,
@@ -56,6 +72,7 @@ class RestartComparison {
                     const JetStreamBaseline& first,
                     std::shared_ptr<const cluster::JetStreamSample> recovered)
       : plan_(context.plan),
+        time_(context.time),
         jetstream_(jetstream),
         node_(node),
         first_(first),
@@ -63,36 +80,53 @@ class RestartComparison {
         recovered_(std::move(recovered)) {}
 
   std::vector<RestartLoss> find_losses() const {
-    auto losses = find_differences(*jetstream_.groups);
-    if (losses.empty()) return losses;
-    if (has_answered_request()) return find_losses_of_node(std::move(losses));
-    if (!held_.has_clients && !cluster::has_clients(jetstream_.samples)) return losses;
-    const auto certain = std::stable_partition(losses.begin(), losses.end(), [&](const auto& loss) {
-      return !was_led_elsewhere(loss.key);
-    });
-    auto found = find_losses_of_node({losses.begin(), certain});
-    found.insert(found.end(), certain, losses.end());
-    return found;
-  }
-
- private:
-  // Keeps only the losses of R1 data that were already visible when the server finished recovery.
-  std::vector<RestartLoss> find_losses_of_node(std::vector<RestartLoss> losses) const {
+    const Period since_stop{.from = held_.taken - kAdvisoryDelay};
     auto only_recovered = cluster::Snapshot{{{node_, jetstream_.samples.nodes.at(node_)}}};
     only_recovered.nodes.at(node_).jetstream = recovered_;
     const auto recovered = cluster::raft_groups(only_recovered);
-    std::erase_if(losses, [&](const RestartLoss& loss) {
-      return !is_only_here(loss.key) || describe(loss.key, recovered).empty();
-    });
+    const Period until_recovery{since_stop.from, recovered_->jsz.now + kAdvisoryDelay};
 
-    // Each successful API request can explain the losses of at most one stream.
-    std::set<std::string> streams;
-    for (const auto& loss : losses)
-      streams.insert(stream_of(loss.key));
-    const auto& api = recovered_->jsz.api;
-    if (api.total >= api.errors + streams.size())
-      std::erase_if(losses, [&](const auto& loss) { return !denies_removals(loss.key); });
+    std::vector<RestartLoss> losses;
+    for (const auto& key : compared_keys()) {
+      // A later request cannot explain what the server did not recover.
+      auto what = is_only_here(key) ? describe(key, recovered, until_recovery) : "";
+      if (!what.empty() && !describe(key, *jetstream_.groups, until_recovery).empty()) {
+        losses.push_back(
+            {key, what, !is_observed(key) || time_ - recovered_->taken >= kAdvisoryDelay});
+        continue;
+      }
+      what = describe(key, *jetstream_.groups, since_stop);
+      if (what.empty() || (!is_observed(key) && may_have_been_requested(key))) continue;
+      losses.push_back({key, what, !is_observed(key) || was_missing_earlier(key, since_stop)});
+    }
     return losses;
+  }
+
+ private:
+  bool is_observed(const std::string& key) const {
+    const auto& log = jetstream_.samples.removals;
+    return log && log->is_complete(stream_of(key), held_.taken);
+  }
+
+  cluster::RemovalLog::Removals find_requests(const std::string& key, const Period& period) const {
+    const auto& log = jetstream_.samples.removals;
+    return log ? log->find(key, period) : cluster::RemovalLog::Removals();
+  }
+
+  bool was_missing_earlier(const std::string& key, const Period& period) const {
+    if (!earlier_) {
+      const auto samples = samples_at(jetstream_.samples, time_ - kAdvisoryDelay);
+      const auto has_data = [](const auto& node) { return node.second.jetstream != nullptr; };
+      if (!std::ranges::all_of(samples.nodes, has_data)) return false;
+      earlier_ = cluster::raft_groups(samples);
+    }
+    return !describe(key, *earlier_, period).empty();
+  }
+
+  // The counters in /jsz show how many requests a server has handled, but not what they did.
+  bool may_have_been_requested(const std::string& key) const {
+    const bool has_clients = held_.has_clients || cluster::has_clients(jetstream_.samples);
+    return has_answered_request() || (has_clients && !was_led_elsewhere(key));
   }
 
   // Returns whether the stream still exists and was led by a different server at the stop. Only the
@@ -129,15 +163,6 @@ class RestartComparison {
            at->second.replica_on(node_);
   }
 
-  // Returns whether this is still the same stream, and no request can remove its messages.
-  bool denies_removals(const std::string& key) const {
-    const auto at = jetstream_.groups->find(key);
-    if (at == jetstream_.groups->end() || !at->second.consumer.empty()) return false;
-    const auto& config = at->second.replicas.front().stream->config;
-    return config.deny_delete && config.deny_purge && config.retention == "limits" &&
-           at->second.created() <= held_.taken;
-  }
-
   bool is_compared(const std::string& key, cluster::Storage storage) const {
     const auto path = cluster::path_of(key);
     const auto is_accepted = [&](const findings::Kind& risk) {
@@ -149,24 +174,27 @@ class RestartComparison {
            !is_accepted(cluster::kStreamDamaged) && !is_accepted(cluster::kStreamUnhealthy);
   }
 
-  std::vector<RestartLoss> find_differences(const RaftGroups& groups) const {
-    std::vector<RestartLoss> found;
+  std::vector<std::string> compared_keys() const {
+    std::vector<std::string> keys;
     for (const auto& [key, stream] : held_.streams) {
-      if (auto what = describe(key, groups); !what.empty() && is_compared(key, stream.storage))
-        found.push_back({key, std::move(what)});
+      if (is_compared(key, stream.storage)) keys.push_back(key);
     }
     for (const auto& [key, consumer] : held_.consumers) {
-      if (auto what = describe(key, groups); !what.empty() && is_compared(key, consumer.storage))
-        found.push_back({key, std::move(what)});
+      if (is_compared(key, consumer.storage)) keys.push_back(key);
     }
-    return found;
+    return keys;
   }
 
-  // Returns what a stream or consumer has lost; empty if nothing.
-  std::string describe(const std::string& key, const RaftGroups& groups) const {
+  // Returns what a stream or consumer has lost, apart from the requests in `period`; empty if
+  // nothing.
+  std::string describe(const std::string& key,
+                       const RaftGroups& groups,
+                       const Period& period) const {
     const auto at = groups.find(key);
     const auto* group = at == groups.end() ? nullptr : &at->second;
-    if (held_.streams.contains(key)) return describe_stream(key, group);
+    const auto requests = find_requests(key, period);
+    if (requests.is_deleted) return {};
+    if (held_.streams.contains(key)) return describe_stream(key, group, requests);
     // A consumer is deleted together with its stream.
     const auto stream = groups.find(parent_of(key));
     return stream == groups.end() || stream->second.created() > held_.taken
@@ -179,16 +207,29 @@ class RestartComparison {
     return first.contains(key) && !changing_parents_.contains(parent_of(key));
   }
 
-  std::string describe_stream(const std::string& key, const cluster::RaftGroupView* now) const {
+  std::string describe_stream(const std::string& key,
+                              const cluster::RaftGroupView* now,
+                              const cluster::RemovalLog::Removals& requests) const {
     const auto& held = held_.streams.at(key);
+    // A server that is stopping does not respond, so a deletion may have no advisory.
     if (!now) return is_lasting(first_.streams, key) ? "stream " + key + " is gone" : "";
     const auto& stream = *now->replicas.front().stream;
     const bool is_replaced = now->created() > held_.taken;
-    if (nats::is_internal(stream) || held.removed > 0 || !first_.streams.contains(key) ||
+    const bool removes_on_ack = stream.config.retention != "limits";
+    if (nats::is_internal(stream) || requests.is_purged ||
+        (removes_on_ack && requests.has_changed_consumers) ||
         (is_replaced && !is_lasting(first_.streams, key)))
       return {};
+    // The acks of mirrors and sources are neither requests nor listed in /jsz.
+    const bool may_have_hidden_removals = held.removed > 0 || !first_.streams.contains(key);
+    if (may_have_hidden_removals && (removes_on_ack || !is_observed(key))) return {};
+
     const bool is_reset = is_replaced && now->replicas.size() == 1 && stream.state.last_seq == 0;
-    const auto missing = is_reset ? held.messages : cluster::count_unexplained_removals(held, *now);
+    const auto deleted =
+        requests.deleted_messages > 0 ? requests.deleted_messages + kMaxUnansweredDeletions : 0;
+    const auto missing =
+        is_reset ? held.messages
+                 : base::excess(cluster::count_unexplained_removals(held, *now), deleted);
     if (std::min(missing, held.messages) == 0) return {};
     return fmt::format("stream {} is missing {} of its {}",
                        key,
@@ -210,12 +251,14 @@ class RestartComparison {
   }
 
   const plan::Plan& plan_;
+  const base::Time time_;
   const JetStreamContext& jetstream_;
   const std::string& node_;
   const JetStreamBaseline& first_;  // at the start of the run
   const JetStreamBaseline& held_;   // directly before the stop
   const std::shared_ptr<const cluster::JetStreamSample> recovered_;
   const std::set<std::string> changing_parents_ = find_changing_parents(first_, held_);
+  mutable std::optional<RaftGroups> earlier_;  // cached by was_missing_earlier()
 };
 
 }  // namespace

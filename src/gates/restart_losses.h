@@ -9,20 +9,20 @@
 // Detects data loss by comparing JetStream state just before a server stops with the state after it
 // restarts.
 //
-// Applications may delete anything at any time, so a difference counts as a loss only if no API
-// request can explain it:
-// - Requests for R1 data are handled only by the server that stores it. That server's first healthy
-//   response shows what it recovered and how many requests it had handled by then.
-// - Replicated data counts as lost only if no server has handled a request. If any client was
-//   connected, the restarted server may have handled one while shutting down, so only messages in
-//   streams led by other servers are compared. streams-caught-up detects a single diverged replica.
-// - Requests between the last poll and the shutdown go uncounted. Data that applications were seen
-//   deleting earlier in the run is therefore not compared.
+// Missing data is lost unless the stream's limits, its acks, or a request for that stream explain
+// it. The API advisories show those requests (cluster/removal_log.h). Where natsctl cannot receive
+// them, it has only indirect evidence:
+// - Applications were seen removing the same kind of data earlier in the run.
+// - R1 data was still there when its server had recovered, so a running server removed it.
+// - Replicated data is also gone from servers that kept running, and a request has been handled. If
+//   any client was connected, the restarted server may have handled one while shutting down.
+//   streams-caught-up detects a single diverged replica.
 namespace gates {
 
 struct RestartLoss {
-  std::string key;   // key in cluster::RaftGroups
-  std::string what;  // "stream APP/ORDERS is missing 823 of its 2000 messages"
+  std::string key;         // key in cluster::RaftGroups
+  std::string what;        // "stream APP/ORDERS is missing 823 of its 2000 messages"
+  bool is_certain = true;  // false while the advisory of a request may still be on its way
 };
 
 // Returns the data that `node` lost in its restart, excluding losses covered by an accepted risk.

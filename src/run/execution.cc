@@ -226,9 +226,16 @@ void Execution::observe_canary(const Step& step) {
   }
 
   context.canary = is_needed ? &canary_ : nullptr;
-  if (!is_needed) return canary_.unsubscribe();
+  // Any planned restart needs the API advisories, which tell deleted data from lost data.
+  const auto is_restart = [&](const Step& other) {
+    return other.node == step.node && other.type().restarts_member();
+  };
+  const bool is_planned_restart = std::ranges::any_of(run.steps.list, is_restart) &&
+                                  run.phase_of(step.node) != NodePhase::recovering &&
+                                  !playbook::operation_of(run.steps).restarts_faulty_server;
+  if (!is_needed && !is_planned_restart) return canary_.unsubscribe();
   canary_.subscribe(step.node);
-  canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
+  if (is_needed) canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
 }
 
 std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {

@@ -244,14 +244,18 @@ std::set<std::string> JetStreamApi::accounts_with_credentials() const {
   return ids;
 }
 
-Result<void> JetStreamApi::subscribe(const std::string& account,
-                                     const std::string& subject,
-                                     std::function<void(const net::Message&)> handler) {
+Result<std::function<bool()>> JetStreamApi::subscribe(
+    const std::string& account,
+    const std::string& subject,
+    std::function<void(const net::Message&)> handler) {
   const auto connection = TRY(connection_to(account));
   TRY(connection->subscribe(subject, "", std::move(handler)));
   const std::lock_guard lock(*mutex_);
   subscribed_.push_back(connection);
-  return {};
+  return std::function<bool()>([weak = std::weak_ptr(connection)] {
+    const auto open = weak.lock();
+    return open && !open->server().empty();
+  });
 }
 
 Result<Json> JetStreamApi::account_info(const std::string& account) {

@@ -74,10 +74,11 @@ class JetStreamApi {
                                             const nats::SequencePair& floor);
 
   // Subscribes to `subject` in the given account. Calls `handler` on another thread for each
-  // message, until this object is destroyed.
-  base::Result<void> subscribe(const std::string& account,
-                               const std::string& subject,
-                               std::function<void(const net::Message&)> handler);
+  // message, until this object is destroyed. The result tells whether the subscription still lasts,
+  // and may outlive this object.
+  base::Result<std::function<bool()>> subscribe(const std::string& account,
+                                                const std::string& subject,
+                                                std::function<void(const net::Message&)> handler);
 
   // Return all streams or consumers that the meta group has assigned, whether or not a running
   // server hosts them.

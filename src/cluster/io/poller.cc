@@ -9,6 +9,7 @@
 #include "cluster/io/take_sample.h"
 #include "cluster/io/temp_node_monitoring_client.h"
 #include "cluster/raft_groups.h"
+#include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
 #include "rules/changes.h"
 
@@ -120,6 +121,7 @@ struct Poller::State {
   const plan::Auth auth;
   const std::shared_ptr<RaftGroupCache> cache = std::make_shared<RaftGroupCache>();
   const std::shared_ptr<AccountNames> account_names = std::make_shared<AccountNames>();
+  const std::shared_ptr<RemovalLog> removals = std::make_shared<RemovalLog>();
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
   bool has_access = false;  // to the system account; mutex protects this and all members below
@@ -324,7 +326,7 @@ void Poller::remove(const std::string& node) {
 
 Snapshot Poller::cached() const {
   const std::lock_guard lock(state_->mutex);
-  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache, .removals = state_->removals};
   for (const auto& [node, poller] : state_->pollers) {
     if (poller->latest) snapshot.nodes[node] = *poller->latest;
   }
@@ -333,7 +335,7 @@ Snapshot Poller::cached() const {
 
 Snapshot Poller::cached_at(base::Time time) const {
   const std::lock_guard lock(state_->mutex);
-  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache, .removals = state_->removals};
   for (const auto& [node, poller] : state_->pollers) {
     const auto& earlier = poller->earlier;
     const auto later = std::ranges::upper_bound(earlier, time, {}, &Sample::taken);
@@ -400,7 +402,7 @@ Snapshot Poller::fetch_once(const Freshness& freshness) {
     return is_finished(request) || is_silent(request);
   });
 
-  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache, .removals = state_->removals};
   for (const auto& request : requests) {
     if (is_removed(request)) continue;
     auto& sample = snapshot.nodes[request.poller->node.name];
@@ -476,6 +478,10 @@ base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::stri
 
 base::Result<Interest> Poller::interest(const std::string& node) const {
   return fetch_interest(*TRY(state_->client_of(node)));
+}
+
+std::shared_ptr<RemovalLog> Poller::removals() const {
+  return state_->removals;
 }
 
 SystemAccount* Poller::system() const {

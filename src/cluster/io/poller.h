@@ -102,6 +102,9 @@ class Poller {
   // Fetches the node's local subscriptions and the subscriptions it has learned from other servers.
   base::Result<Interest> interest(const std::string& node) const;
 
+  // Returns the log that each snapshot refers to, for whoever receives the API advisories.
+  std::shared_ptr<RemovalLog> removals() const;
+
   // Returns the system account client, or nullptr if natsctl cannot use the system account. If
   // natsctl connects through a temporary node, returns nullptr until that node has responded to a
   // poll.

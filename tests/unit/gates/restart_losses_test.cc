@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/data_loss.h"
+#include "cluster/removal_log.h"
 #include "tests/support/jetstream_fixture.h"
 
 #include <doctest/doctest.h>
@@ -20,6 +21,8 @@ struct Restart : JetStreamFixture {
   std::map<std::string, nats::JetStreamApi> api;
   std::function<void(nats::StreamDetail&)> configure = [](auto&) {};
   std::shared_ptr<const cluster::JetStreamSample> recovered;
+  std::shared_ptr<cluster::RemovalLog> log = std::make_shared<cluster::RemovalLog>();
+  base::nanoseconds sample_age{};
 
   Restart()
       : JetStreamFixture({{.copies = {"D"}, .leader = "D", .replicas = 1, .consumers = {{}}},
@@ -65,7 +68,9 @@ struct Restart : JetStreamFixture {
     auto seen = now();
     seen.nodes.at("D").jetstream_first = recovered;
     seen.nodes.at("D").varz->start = jetstream.now;
-    return gates::evaluate({"no-stream-data-lost"}, {plan, step, seen, before, clock.now(), false});
+    seen.removals = log;
+    return gates::evaluate({"no-stream-data-lost"},
+                           {plan, step, seen, before, clock.now() + sample_age, false});
   }
 
   std::string losses() { return sentences(results()); }
@@ -78,6 +83,27 @@ struct Restart : JetStreamFixture {
   void publish(std::uint64_t count) {
     stream().last += count;
     stream().messages += count;
+  }
+};
+
+// natsctl receives the API advisories of a cluster.
+struct ObservedRestart : Restart {
+  bool is_connected = true;
+
+  ObservedRestart() {
+    is_standalone = false;
+    const auto seen = now();
+    const auto groups = cluster::raft_groups(seen);
+    log->remember_settings(groups);
+    log->watch(groups.begin()->second, jetstream.now, [this] { return is_connected; });
+    request("INFO");
+  }
+
+  void request(const std::string& subject, const std::string& response = "{}") {
+    const auto advisory = base::Json::object({{"timestamp", base::format_time(jetstream.now)},
+                                              {"subject", "$JS.API." + subject},
+                                              {"response", response}});
+    log->add("", "APP", advisory.dump());
   }
 };
 
@@ -134,21 +160,6 @@ TEST_SUITE("gates: losses in a restart") {
   }
 
   TEST_CASE_FIXTURE(Restart,
-                    "an API request may delete a stream even with deny_delete and deny_purge") {
-    configure = [](auto& orders) { orders.config.deny_delete = orders.config.deny_purge = true; };
-    stop();
-    SUBCASE("the stream") {
-      jetstream.streams.erase(jetstream.streams.begin());
-    }
-    SUBCASE("its consumer") {
-      stream().consumers.clear();
-    }
-    api["D"].total = 1;
-    start();
-    CHECK(losses() == "");
-  }
-
-  TEST_CASE_FIXTURE(Restart,
                     "a stream that has lost its newest messages needs only one acceptance") {
     stop();
     stream().last = stream().messages = 50;
@@ -165,25 +176,83 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "one API request explains the changes to only one stream") {
-    stop();
-    remove_oldest(100);
-    api["D"].total = 1;
-    start();
-    CHECK(losses() == "");
-    jetstream.streams.pop_back();
-    start();
-    CHECK(results().size() == 2);
-  }
-
-  TEST_CASE_FIXTURE(
-      Restart, "API requests do not explain missing messages with deny_delete and deny_purge") {
-    configure = [](auto& orders) { orders.config.deny_delete = orders.config.deny_purge = true; };
+  TEST_CASE_FIXTURE(Restart, "the number of API requests does not explain missing R1 data") {
     stop();
     remove_oldest(30);
     api["D"].total = 9;
     start();
     CHECK(has(losses(), "is missing 30"));
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "only a request for that stream explains missing messages") {
+    SUBCASE("one replica") {}
+    SUBCASE("three replicas") {
+      stream() = {};
+    }
+    stop([&] { remove_oldest(10); });
+    remove_oldest(30);
+    api["A"].total = api["D"].total = 9;
+    for (const auto* harmless :
+         {"STREAM.INFO.ORDERS", "STREAM.PURGE.OTHER", "STREAM.UPDATE.ORDERS"})
+      request(harmless);
+    request("STREAM.MSG.DELETE.ORDERS");
+    request("STREAM.PURGE.ORDERS", R"({"error": {"code": 500, "err_code": 10110}})");
+    start();
+    CHECK(has(losses(), "stream APP/ORDERS is missing"));
+    request("STREAM.PURGE.ORDERS");
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "deletions and changed limits explain missing data") {
+    stop();
+    SUBCASE("messages") {
+      remove_oldest(30);
+      for (int i = 0; i < 30; ++i)
+        request("STREAM.MSG.DELETE.ORDERS");
+    }
+    SUBCASE("a lower limit") {
+      remove_oldest(30);
+      request("STREAM.UPDATE.ORDERS", R"({"config": {"max_msgs_per_subject": 1}})");
+    }
+    SUBCASE("a stream") {
+      jetstream.streams.erase(jetstream.streams.begin());
+      request("STREAM.DELETE.ORDERS");
+    }
+    SUBCASE("a consumer, at the second attempt") {
+      stream().consumers.clear();
+      request("CONSUMER.DELETE.ORDERS.DUR", R"({"error": {"code": 404}})");
+    }
+    start();
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "a purge long after the restart does not explain a loss") {
+    stop();
+    remove_oldest(30);
+    start();
+    jetstream.now += 10s;
+    request("STREAM.PURGE.ORDERS");
+    CHECK(has(losses(), "is missing 30"));
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "a loss is final only after its advisory could have arrived") {
+    stream() = {};
+    stop();
+    stream().consumers.clear();
+    remove_oldest(30);
+    ++api["A"].total;
+    start();
+    REQUIRE(results().size() == 1);
+    CHECK_FALSE(results()[0].is_damage);
+    SUBCASE("the subscription has lasted") {
+      sample_age = 2s;
+      plan.policy.gates.max_sample_age = 10s;
+      CHECK(results()[0].is_damage);
+    }
+    SUBCASE("the subscription has ended, so a request may have been missed") {
+      is_connected = false;
+      CHECK(losses() == "");
+    }
   }
 
   TEST_CASE_FIXTURE(

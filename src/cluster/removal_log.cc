@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/removal_log.h"
+
+#include "base/text.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+using base::Json;
+
+constexpr std::string_view kApiPrefix = "$JS.API.";
+constexpr auto kResolution = std::chrono::milliseconds(250);
+constexpr auto kRetention = std::chrono::minutes(30);
+constexpr std::int64_t kMessageNotDeleted = 10057;  // nats-server server/errors.json
+constexpr std::int64_t kNotFoundStatus = 404;
+
+std::string account_key(const std::string& stream_key) {
+  return stream_key.substr(0, stream_key.rfind('/') + 1);
+}
+
+// Returns the settings that decide which messages a stream keeps.
+std::string describe_limits(const Json& config) {
+  auto text = config["retention"].text();
+  for (const auto* limit : {"max_msgs", "max_bytes", "max_age", "max_msgs_per_subject"})
+    text += fmt::format(" {}", std::max<std::int64_t>(config[limit].integer(), 0));
+  return text;
+}
+
+std::string describe_filters(const Json& config) {
+  return config["filter_subject"].text() + base::join(config["filter_subjects"].texts(), " ");
+}
+
+// Avoids parsing the many requests for information, whose responses are large.
+bool may_remove_data(std::string_view advisory) {
+  constexpr std::array kVerbs = {".DELETE.", ".PURGE.", ".UPDATE.", ".CREATE.", ".RESET."};
+  return std::ranges::any_of(
+      kVerbs, [&](const char* verb) { return advisory.find(verb) != std::string_view::npos; });
+}
+
+}  // namespace
+
+void RemovalLog::remember_settings(const RaftGroups& groups) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, group] : groups) {
+    const auto& replica = group.replicas.front();
+    settings_.try_emplace(key,
+                          replica.consumer ? describe_filters(replica.consumer->config.reported)
+                                           : describe_limits(replica.stream->config.reported));
+  }
+}
+
+void RemovalLog::watch(const RaftGroupView& stream,
+                       base::WallTime now,
+                       std::function<bool()> is_connected) {
+  const std::lock_guard lock(mutex_);
+  watches_[account_key(stream.stream_key())] = {now, std::move(is_connected)};
+}
+
+void RemovalLog::add(const std::string& domain,
+                     const std::string& account,
+                     std::string_view advisory) {
+  const RaftGroupView names{domain, account, {}, {}, {}};
+  const auto parsed = Json::parse(may_remove_data(advisory) ? advisory : "{}");
+  if (!parsed) return;
+  const auto time = base::parse_time((*parsed)["timestamp"].text());
+
+  const std::lock_guard lock(mutex_);
+  if (const auto watch = watches_.find(names.key()); watch != watches_.end())
+    watch->second.has_advisory = true;
+  // Leaf nodes pass on the advisories of their own domains.
+  if (time && (*parsed)["domain"].text() == domain) add_request(names, *parsed, *time);
+}
+
+// A deletion also counts if its target is gone already, because the response to an earlier attempt
+// may have been lost in the restart.
+void RemovalLog::add_request(const RaftGroupView& account,
+                             const Json& advisory,
+                             base::WallTime time) {
+  const auto subject = advisory["subject"].text();
+  const auto response = Json::parse(advisory["response"].text());
+  if (!subject.starts_with(kApiPrefix) || !response) return;
+  auto words = base::split(subject.substr(kApiPrefix.size()), '.');
+  words.resize(std::max<std::size_t>(words.size(), 4));
+  if (words[1] == "MSG" || words[1] == "DURABLE") {
+    words[1] += "." + words[2];
+    words.erase(words.begin() + 2);
+    words.emplace_back();
+  }
+  const auto operation = words[0] + "." + words[1];
+  const auto stream = account.key() + words[2];
+  const auto& error = (*response)["error"];
+  const bool is_gone = error["code"].integer() == kNotFoundStatus ||
+                       error["err_code"].integer() == kMessageNotDeleted;
+  if (!error.is_null() && !(is_gone && operation.ends_with("DELETE"))) return;
+
+  const auto& config = (*response)["config"];
+  if (operation == "STREAM.DELETE") {
+    record(stream, Effect::deletes, time);
+  } else if (operation == "STREAM.MSG.DELETE") {
+    record(stream, Effect::deletes_message, time);
+  } else if (operation == "STREAM.PURGE" ||
+             (operation == "STREAM.UPDATE" && is_change(stream, describe_limits(config)))) {
+    record(stream, Effect::purges, time);
+  } else if (operation == "CONSUMER.DELETE" || operation == "CONSUMER.RESET") {
+    record(stream, Effect::changes_consumers, time);
+    if (const auto consumer = stream + "/" + words[3]; settings_.contains(consumer))
+      record(consumer, Effect::deletes, time);
+  } else if (words[0] == "CONSUMER" && operation.ends_with("CREATE") &&
+             is_change(stream + "/" + (*response)["name"].text(), describe_filters(config))) {
+    record(stream, Effect::changes_consumers, time);
+  }
+}
+
+// Does not remember new groups, because applications may create any number of them.
+bool RemovalLog::is_change(const std::string& key, const std::string& settings) {
+  const auto known = settings_.find(key);
+  return known == settings_.end() || std::exchange(known->second, settings) != settings;
+}
+
+void RemovalLog::record(const std::string& key, Effect effect, base::WallTime time) {
+  auto& requests = requests_[key];
+  const auto is_similar = [&](const Request& earlier) {
+    return earlier.effect == effect && std::chrono::abs(time - earlier.time) < kResolution;
+  };
+  if (const auto similar = std::ranges::find_if(requests.rbegin(), requests.rend(), is_similar);
+      similar != requests.rend()) {
+    ++similar->count;
+    return;
+  }
+  std::erase_if(requests, [&](const Request& earlier) { return time - earlier.time > kRetention; });
+  requests.push_back({time, effect});
+}
+
+bool RemovalLog::is_complete(const std::string& stream_key, base::WallTime since) const {
+  std::unique_lock lock(mutex_);
+  const auto at = watches_.find(account_key(stream_key));
+  if (at == watches_.end()) return false;
+  const auto watch = at->second;
+  lock.unlock();  // the connection's thread may be waiting in add()
+  return watch.has_advisory && watch.since <= since && watch.is_connected();
+}
+
+RemovalLog::Removals RemovalLog::find(const std::string& key, const Period& period) const {
+  const std::lock_guard lock(mutex_);
+  Removals found;
+  const auto at = requests_.find(key);
+  if (at == requests_.end()) return found;
+  for (const auto& [time, effect, count] : at->second) {
+    if (time < period.from || time > period.to) continue;
+    found.is_deleted |= effect == Effect::deletes;
+    found.is_purged |= effect == Effect::purges;
+    found.has_changed_consumers |= effect == Effect::changes_consumers;
+    if (effect == Effect::deletes_message) found.deleted_messages += count;
+  }
+  return found;
+}
+
+}  // namespace cluster

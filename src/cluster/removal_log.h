@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/raft_groups.h"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace cluster {
+
+// Records the JetStream API requests that can remove data, from the API advisories of each account.
+// Keys are those of RaftGroups, and times come from the servers' clocks. No I/O. Thread-safe.
+// Source: nats-server server/jetstream_api.go, sendJetStreamAPIAuditAdvisory.
+class RemovalLog {
+ public:
+  struct Period {
+    base::WallTime from{};
+    base::WallTime to = base::WallTime::max();
+  };
+
+  // What the requests of a period have done to one stream or consumer.
+  struct Removals {
+    bool is_deleted = false;
+    bool is_purged = false;              // or has different limits
+    bool has_changed_consumers = false;  // which matters to work queue and interest streams
+    std::uint64_t deleted_messages = 0;
+  };
+
+  // Remembers the current settings, so that a request that repeats them does not count as a change.
+  void remember_settings(const RaftGroups& groups);
+
+  // Notes a subscription to the advisories of the stream's account, which lasts while
+  // `is_connected` returns true.
+  void watch(const RaftGroupView& stream, base::WallTime now, std::function<bool()> is_connected);
+
+  // Adds an advisory from the subscription of this account. Ignores invalid input.
+  void add(const std::string& domain, const std::string& account, std::string_view advisory);
+
+  // Returns whether the log has every request for the stream since that time. That requires at least
+  // one advisory, because permissions can make a subscription silent.
+  bool is_complete(const std::string& stream_key, base::WallTime since) const;
+
+  Removals find(const std::string& key, const Period& period) const;
+
+ private:
+  enum class Effect { deletes, purges, changes_consumers, deletes_message };
+
+  struct Request {
+    base::WallTime time;
+    Effect effect = Effect::deletes;
+    std::uint64_t count = 1;  // of similar requests at about that time
+  };
+
+  struct Watch {
+    base::WallTime since;
+    std::function<bool()> is_connected;
+    bool has_advisory = false;
+  };
+
+  void add_request(const RaftGroupView& account, const base::Json& advisory, base::WallTime time);
+  void record(const std::string& key, Effect effect, base::WallTime time);
+  bool is_change(const std::string& key, const std::string& settings);
+
+  mutable std::mutex mutex_;
+  std::map<std::string, Watch> watches_;  // by the key of the account
+  std::map<std::string, std::string> settings_;
+  std::map<std::string, std::vector<Request>> requests_;
+};
+
+}  // namespace cluster
