@@ -16,6 +16,7 @@
 #include "playbook/repair.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -40,6 +41,23 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
+// Makes an action ignore the first signal, the deadline and requests to pause, because no point at
+// which a stream is missing replicas is safe. An immediate stop still ends its waits.
+class NoSafePoint {
+ public:
+  explicit NoSafePoint(Context& context)
+      : context_(context), stop_(std::exchange(context.stop, base::wait_context().stop)) {}
+
+  NoSafePoint(const NoSafePoint&) = delete;
+  NoSafePoint& operator=(const NoSafePoint&) = delete;
+
+  ~NoSafePoint() { context_.stop = stop_; }
+
+ private:
+  Context& context_;
+  const std::stop_token stop_;
+};
+
 // Repairs one stream from the replica on `good`.
 class StreamRebuilder {
  public:
@@ -51,8 +69,7 @@ class StreamRebuilder {
     TRY(lead(keys));
     TRY(back_up());
     TRY(bring_consumers());
-    TRY(scale_to_one());
-    TRY(require_success(restore_groups(context_)));
+    TRY(rebuild_replicas());
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
     if (!groups.contains(stream_.key())) return {};
@@ -68,6 +85,13 @@ class StreamRebuilder {
     for (const auto& key : keys)
       moves[key] = good_;
     return require_success(transfer_leaders(context_, moves));
+  }
+
+  Result<void> rebuild_replicas() {
+    if (context_.stop.stop_requested()) return Error(ErrorCode::canceled, "canceled");
+    const NoSafePoint until_restored(context_);
+    TRY(scale_to_one());
+    return require_success(restore_groups(context_));
   }
 
   Result<void> back_up() {
@@ -226,7 +250,10 @@ Result<std::map<std::string, std::string>> choose_good_replicas(
 
 Result<void> repair_damaged_streams(Context& context) {
   // If an earlier attempt left a stream at R1, that replica is the good one. Just scale it back up.
-  if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
+  if (has_shrunk(context.scaled)) {
+    const NoSafePoint until_restored(context);
+    TRY(require_success(restore_groups(context)));
+  }
   const auto good_by_key = TRY(choose_good_replicas(context, [](const auto&) { return true; }));
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);

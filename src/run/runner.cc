@@ -343,10 +343,14 @@ Result<bool> Runner::update_node_order(const Step& next, const cluster::Snapshot
   return true;
 }
 
-// A node in progress is completed first, unless an immediate stop is requested.
+// A node in progress is completed first, and a stream under repair gets its replicas back, unless an
+// immediate stop is requested.
 Result<EarlyOutcome> Runner::stop_if_requested() {
   const auto& options = run_.options;
-  if (!state().node_in_progress().empty()) {
+  const auto& next = *state().remaining_steps().front();
+  const bool restores_copies = actions::has_shrunk(state().scaled) &&
+                               next.type().effect == playbook::Effect::rebuilds_replicas;
+  if (!state().node_in_progress().empty() || restores_copies) {
     if (options.immediate.stop_requested()) return EarlyOutcome(TRY(incidents_.interrupt()));
     return EarlyOutcome();
   }
