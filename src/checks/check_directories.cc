@@ -74,7 +74,8 @@ findings::Findings find_missing_directories(const RunningNode& running) {
     found.push_back(
         kStoreMissing.at(node.name,
                          fmt::format("The server's streams are not in {}.", store.string()),
-                         "Make the server's store available at that path."));
+                         "Before the server restarts, back up its streams with `nats account "
+                         "backup`. Then make its store available at that path."));
   }
   return found;
 }

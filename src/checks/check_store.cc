@@ -33,6 +33,8 @@ bool lacks_volume(const config::ServerConfig& config, const platform::Facts& hos
          std::ranges::none_of(*host.persistent_directories, has_store);
 }
 
+}  // namespace
+
 bool changes_store_dir(const plan::Node& node,
                        const cluster::Snapshot& now,
                        const config::ServerConfig& config) {
@@ -42,8 +44,6 @@ bool changes_store_dir(const plan::Node& node,
                             "jetstream.store_dir",
                             &config::ChangedSetting::key) > 0;
 }
-
-}  // namespace
 
 bool restarts_without_store(const plan::Node& node,
                             const cluster::Snapshot& now,
@@ -55,17 +55,22 @@ bool restarts_without_store(const plan::Node& node,
 findings::Findings check_store(const Input& input) {
   findings::Findings found;
   std::map<std::string, std::string> causes;  // by node
+  std::map<std::string, std::string> remedies;
   for (const auto* node : input.nodes) {
     const auto& name = node->name;
     const auto& config = input.configs.at(name);
     if (!config) continue;
     if (const auto* host = input.host(name); host && lacks_volume(*config, *host)) {
       const auto store = config->jetstream().store_dir;
-      found.push_back(kStoreNotOnVolume.at(
-          name, "The JetStream store " + store + " is not on a volume.", "Mount a volume there."));
+      found.push_back(kStoreNotOnVolume.at(name,
+                                           "The JetStream store " + store + " is not on a volume.",
+                                           "Mount a volume there. It starts empty, so first back "
+                                           "up the streams that have one replica."));
       causes[name] = fmt::format("{} on {}, which is not on a volume", store, name);
+      remedies[name] = "mount a volume for the store";
     } else if (changes_store_dir(*node, input.now, *config)) {
       causes[name] = "the store that " + name + " will no longer use";
+      remedies[name] = "change store_dir";
     }
   }
   if (causes.empty()) return found;
@@ -79,9 +84,12 @@ findings::Findings check_store(const Input& input) {
     found.push_back(cluster::kStoreNotPersistent.at(
         group.path(),
         "The stream's only replica is in " + cause->second + ".",
-        is_standalone(input, group)
-            ? "Keep the store on a volume."
-            : "Keep the store on a volume, or scale the stream to three replicas."));
+        fmt::format(
+            "{} with `nats stream backup` before you {}, and restore it afterwards: the new "
+            "store starts empty.",
+            is_standalone(input, group) ? "Back up the stream"
+                                        : "Scale the stream to three replicas. Or back it up",
+            remedies.at(cause->first))));
   }
   return found;
 }

@@ -73,4 +73,12 @@ findings::Findings check_leaders(const Input& input);
 // Covers the accounts that natsctl can access.
 findings::Findings check_assignments(const Input& input);
 
+// Returns whether the config names a different store than the running server uses.
+bool changes_store_dir(const plan::Node& node,
+                       const cluster::Snapshot& now,
+                       const config::ServerConfig& config);
+
+// Reports servers that use the same store, now or after their restart.
+findings::Findings check_shared_stores(const Input& input);
+
 }  // namespace checks

@@ -5,6 +5,7 @@
 #include "base/process.h"
 #include "plan/plan.h"
 #include "platform/resources.h"
+#include "platform/store_identity.h"
 
 #include <string>
 
@@ -28,6 +29,11 @@ class HostAccess {
                                             const plan::fs::path& directory,
                                             const plan::fs::path& other) {
     return read_resources(TRY(run(resources_command(running.pid, directory, other))).output);
+  }
+
+  // Identifies the storage behind one of the running server's stores. Read-only.
+  virtual base::Result<Identities> identify(const base::ProcessId& /*running*/, const Store&) {
+    return Identities();
   }
 
   virtual base::Result<std::string> read_file(const plan::fs::path& file) = 0;

@@ -34,6 +34,7 @@ class FakeExecutor final : public platform::Executor {
   std::string output;                        // returned by last_output()
   std::string package;                       // returned by find_package()
   std::string server_id;                     // returned by ask_server_id()
+  std::string disk;                          // nodes with the same one share their directories
   base::CommandResult outcome;               // result of every run()
   bool executes_commands = false;            // run() executes them on this host instead
   std::function<void()> on_start = [] {};
@@ -45,6 +46,11 @@ class FakeExecutor final : public platform::Executor {
   base::Result<platform::Facts> facts() override;
 
   base::Result<std::string> ask_server_id() override { return server_id; }
+
+  base::Result<platform::Identities> identify(const base::ProcessId& /*running*/,
+                                              const platform::Store& store) override {
+    return platform::Identities{(disk.empty() ? node_ : disk) + store.directory.string()};
+  }
 
   std::string find_package(const std::string& /*version*/) override { return package; }
 

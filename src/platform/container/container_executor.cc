@@ -585,6 +585,16 @@ Result<base::CommandResult> ContainerExecutor::run(const base::Command& command)
   return images_.run(command, TRY(container()));
 }
 
+Result<Identities> ContainerExecutor::identify(const base::ProcessId& running, const Store& store) {
+  const auto engine = node_.executor.host + ":" + node_.executor.socket.string();
+  auto all = identify_in_container(TRY(container()).response["Mounts"], engine, store.directory);
+  if (all.empty() || !store.is_in_use) return all;
+  // Only a user who may look into the container can recognize a network file system.
+  if (const auto on_host = host_->identify(running, store))
+    all.insert(all.end(), on_host->begin(), on_host->end());
+  return all;
+}
+
 std::vector<std::string> ContainerExecutor::manual_follow_ups() {
   const auto record = this->record();
   const auto current = container();

@@ -638,6 +638,10 @@ Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   return result;
 }
 
+Result<Identities> HostExecutor::identify(const base::ProcessId& running, const Store& store) {
+  return read_store_identities(TRY(run(store_identity_command(running.pid, store))).output);
+}
+
 Result<void> HostExecutor::forget() {
   const auto current = TRY(facts());
   if (current.running) {

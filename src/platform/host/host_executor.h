@@ -71,6 +71,7 @@ class HostExecutor final : public Executor {
   void add_runbook_details(plan::ExecutorSpec& spec) override;
   std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
+  base::Result<Identities> identify(const base::ProcessId& running, const Store& store) override;
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;

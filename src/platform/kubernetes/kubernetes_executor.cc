@@ -810,6 +810,13 @@ Result<bool> KubernetesExecutor::sync_files(const std::vector<std::string>& file
 
 // Runs the command in the Pod, where PID 1 is the server or its parent. Without a shell in the
 // image, all values are absent.
+Result<Identities> KubernetesExecutor::identify(const base::ProcessId&, const Store& store) {
+  const auto [stateful_set, pod] = TRY(client_.set_and_pod());
+  if (!pod) return Identities();
+  return identify_in_pod(
+      pod->object, container_in(pod->object["spec"], container_), store.directory);
+}
+
 Result<Resources> KubernetesExecutor::resources(const base::ProcessId&,
                                                 const plan::fs::path& directory,
                                                 const plan::fs::path&) {

@@ -78,6 +78,7 @@ class KubernetesExecutor final : public Executor {
   std::vector<std::string> manual_follow_ups() override;
   std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
+  base::Result<Identities> identify(const base::ProcessId& running, const Store& store) override;
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
