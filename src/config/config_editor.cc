@@ -391,7 +391,13 @@ void ConfigEditor::remove_remote_resolver() {
 }
 
 void ConfigEditor::remove_jetstream() {
-  erase_keys(tree_, {"jetstream", "store_dir", "default_js_domain"});
+  const auto domain = text_at(tree_, "jetstream.domain");
+  erase_keys(tree_, {"jetstream", "store_dir"});
+  if (domain.empty()) return;
+  // The server that a client is connected to maps $JS.DOMAIN.API to $JS.API, even without JetStream.
+  // Source: nats-server server/jetstream.go, enableAllJetStreamServiceImportsAndMappings.
+  put(tree_, "jetstream.enabled", ConfigValue::boolean(false));
+  put(tree_, "jetstream.domain", domain);
 }
 
 void ConfigEditor::set_store(const std::string& directory, const StorageLimits& defaults) {

@@ -87,6 +87,17 @@ const std::string kConfig =
 }  // namespace
 
 TEST_SUITE("config: temporary node config") {
+  TEST_CASE("the temporary node has the JetStream domains of the members, but no JetStream") {
+    Derivation derive;
+    derive.dir.file("users.conf", kUsers);
+    const auto member = kConfig + "jetstream { domain: hub }\ndefault_js_domain { \"$G\": hub }\n";
+    derive.configs(member, member);
+    const auto config = derive.made();
+    CHECK(config.find("jetstream")->find("domain")->as_text() == "hub");
+    CHECK_FALSE(config.find("jetstream")->find("enabled")->as_boolean());
+    CHECK(config.find("default_js_domain") != nullptr);
+  }
+
   TEST_CASE(
       "the temporary node has the member's users, limits and route credentials, and its own "
       "paths") {
