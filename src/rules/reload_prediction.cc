@@ -35,6 +35,7 @@ ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
                                       {"conf", facts.conf},
                                       {"file", facts.file},
                                       {"clients", facts.clients},
+                                      {"has_leaf_nodes", facts.has_leaf_nodes},
                                       {"has_discovered_gateways", facts.has_discovered_gateways}});
   const auto applies = [&](const ReloadRule& rule) {
     return rule.versions.contains(facts.version) &&

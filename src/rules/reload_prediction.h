@@ -17,8 +17,8 @@ struct ChangedKey {
 };
 
 // Describes a pending config reload on one server. The reload rules in rules.yaml can match on each
-// change's `key` and `edit`, as well as on `has_jetstream`, `conf`, `file`, `clients` and
-// `has_discovered_gateways`.
+// change's `key` and `edit`, as well as on `has_jetstream`, `conf`, `file`, `clients`,
+// `has_discovered_gateways` and `has_leaf_nodes`.
 struct ReloadFacts {
   nats::Version version;
   std::vector<ChangedKey> changes = {};
@@ -27,6 +27,7 @@ struct ReloadFacts {
   base::Json file = {};                   // the new config without the flags
   std::vector<std::string> clients = {};  // the library languages of connected clients
   bool has_discovered_gateways = false;   // it connects to a cluster that its config does not list
+  bool has_leaf_nodes = false;            // the cluster has a leaf node connection
 };
 
 struct ReloadPrediction {

@@ -112,6 +112,12 @@ reload_bugs:
   - { versions: "<2.9.4", when: { conf.allow_non_tls: "true" }, effect: restart, what: a reload bug that drops allow_non_tls }
   # Source: commits 7477ce825 and 2b252469c.
   - { versions: ">=2.9.17 <2.9.21", when: { conf.accounts: set }, effect: restart, what: a reload bug that breaks service imports }
+  # Source: issue 4934, and commit 84c802c0e; seen with 2.9.10.
+  - keys: [mappings]
+    versions: "<2.10.8"
+    when: { has_leaf_nodes: "true" }
+    effect: restart
+    what: a reload bug that hides new mappings from leaf nodes
   # Source: issues 6606 and 2990; seen with 2.9.10 and 2.10.27.
   - versions: "<2.10.28"
     when:

@@ -100,6 +100,10 @@ rules::ReloadPrediction predict_reload(const Session& session,
       facts.changes.push_back({(block.empty() ? "" : block + ".") + "tls.cert_file"});
   }
 
+  // A leaf node may move to this server before its reload.
+  facts.has_leaf_nodes = std::ranges::any_of(session.poller->cached().nodes, [](const auto& one) {
+    return one.second.varz && one.second.varz->leafnodes.value_or(0) > 0;
+  });
   facts.has_discovered_gateways =
       sample.gatewayz && std::ranges::any_of(sample.gatewayz->outbound, [&](const auto& gateway) {
         return !base::contains(next.gateways(), gateway.first);

@@ -241,6 +241,17 @@ TEST_SUITE("config: reload catalog") {
     CHECK_FALSE(restarts({2, 11, 4}, true));
   }
 
+  TEST_CASE("before 2.10.8, leaf nodes learn of a new mapping only by a restart") {
+    const auto restarts = [](const nats::Version& version, bool has_leaf_nodes) {
+      const rules::ReloadFacts facts{
+          .version = version, .changes = {{"mappings.orders"}}, .has_leaf_nodes = has_leaf_nodes};
+      return !rules::predict_reload(rules::built_in_rules(), facts).restart_reasons.empty();
+    };
+    CHECK(restarts({2, 9, 10}, true));
+    CHECK_FALSE(restarts({2, 9, 10}, false));
+    CHECK_FALSE(restarts({2, 10, 8}, true));
+  }
+
   TEST_CASE("only changes that affect connected clients have a caveat") {
     CHECK(predict("2.14.5", {}, support::server_config("max_payload: 8MB")).caveats.size() == 1);
     CHECK(predict("2.14.5", {}, support::server_config("ping_max: 3")).caveats.empty());
