@@ -9,6 +9,7 @@
 #include "cluster/io/compare_streams.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
+#include "config/group_limits.h"
 
 #include <algorithm>
 #include <map>
@@ -143,7 +144,7 @@ Result<Failures> scale_up(Context& context) {
     return Failures();
   }
 
-  cluster::ReplicationContext known;
+  cluster::ReplicationContext known{.group_limits = config::read_group_limits(context.plan, now)};
   if (context.steps != nullptr) known.short_outages = context.steps->short_outages;
   const auto candidates = cluster::replication_candidates(context.plan, now, context.before, known);
   auto failures = TRY(record_candidates(context, candidates));

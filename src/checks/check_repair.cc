@@ -11,6 +11,7 @@
 #include "cluster/offline_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
+#include "config/group_limits.h"
 #include "platform/platform.h"
 #include "playbook/repair.h"
 #include "rules/changes.h"
@@ -226,7 +227,8 @@ findings::Findings check_streams_to_repair(const Input& input,
   const auto& damages = comparison.damages;
   findings::append(found, cluster::to_findings({.unknown = comparison.unknown}));
   const auto groups = cluster::raft_groups(input.now);
-  cluster::Placement placement(input.plan, input.now);
+  cluster::Placement placement(
+      input.plan, input.now, {}, config::read_group_limits(input.plan, input.now, input.configs));
   PlannedAccess access(input);
 
   for (const auto& [key, stream] : groups) {

@@ -17,6 +17,7 @@
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "config/access.h"
+#include "config/group_limits.h"
 #include "net/socket.h"
 #include "platform/machine.h"
 #include "platform/platform.h"
@@ -367,7 +368,10 @@ class ReplacementCheck {
   const plan::Node* node_;            // the server being removed; nullptr if not found
   const cluster::Sample* old_;        // its sample, if it responds
   const cluster::Sample* successor_;  // the successor's sample, if it responds
-  cluster::Placement placement_{input_.plan, input_.now};
+  cluster::Placement placement_{input_.plan,
+                                input_.now,
+                                {},
+                                config::read_group_limits(input_.plan, input_.now, input_.configs)};
   std::optional<platform::Removal> removal_;
   findings::Findings found_;
 };

@@ -3,6 +3,7 @@
 
 #include "cluster/io/leaders.h"
 #include "cluster/replication.h"
+#include "config/group_limits.h"
 #include "config/temp_node_config.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
@@ -72,7 +73,9 @@ PlannedReplicas planned_replicas(const Input& input) {
       input.plan,
       input.now,
       input.before,
-      {.short_outages = input.steps.short_outages, .find_obstacle = find_obstacle});
+      {.short_outages = input.steps.short_outages,
+       .find_obstacle = find_obstacle,
+       .group_limits = config::read_group_limits(input.plan, input.now, input.configs)});
   for (const auto& [key, group, obstacle] : candidates)
     planned.obstacles[key] = obstacle;
   planned.total = cluster::total_of(candidates);

@@ -82,8 +82,19 @@ const nats::StreamDetail& stream_detail_of(const RaftGroupView& group) {
 
 }  // namespace
 
-Placement::Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before)
-    : plan_(plan), now_(now), running_(running_releases(now)), during_run_(running_) {
+bool reports_limits(const Sample& sample) {
+  return sample.varz && sample.varz->jetstream.find("limits") != nullptr;
+}
+
+Placement::Placement(const plan::Plan& plan,
+                     const Snapshot& now,
+                     const Baseline& before,
+                     GroupLimits limits)
+    : plan_(plan),
+      now_(now),
+      limits_(std::move(limits)),
+      running_(running_releases(now)),
+      during_run_(running_) {
   during_run_.insert(plan.release.version);
   for (const auto& [node, baseline] : before)
     during_run_.insert(baseline.version);
@@ -235,7 +246,12 @@ std::string Placement::check_raft_groups(const Servers& servers, std::int64_t ad
   for (const auto* server : servers) {
     if (!server->varz) continue;
     const auto& jetstream = server->varz->jetstream;
-    const auto limit = jetstream["limits"]["max_ha_assets"].integer();
+    auto limit = jetstream["limits"]["max_ha_assets"].integer();
+    if (const auto configured = limits_.find(server->node); configured != limits_.end()) {
+      if (!configured->second)
+        return fmt::format("the max_ha_assets of {} is unknown without its config", server->node);
+      limit = *configured->second;
+    }
     const auto used = jetstream["stats"]["ha_assets"].integer() + added_groups_[server->node];
     if (limit > 0 && used + added > limit)
       return fmt::format("{} would exceed its max_ha_assets of {}", server->node, limit);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,6 +25,13 @@ struct ReplicaRequest {
   std::string source = {};     // server to copy from, after all other replicas are dropped
 };
 
+// The max_ha_assets in the configs of the servers that do not report it, by node. It is 0 for no
+// limit, and unset if the config cannot be read.
+using GroupLimits = std::map<std::string, std::optional<std::int64_t>>;
+
+// Returns whether /varz has the server's JetStream limits, which it does from 2.11 on.
+bool reports_limits(const Sample& sample);
+
 // Checks and reserves capacity for new replicas, so that two streams cannot claim the same
 // capacity.
 class Placement {
@@ -31,7 +39,10 @@ class Placement {
   // Creates a capacity checker for the servers in the snapshot `now`. `before` records the server
   // versions at the start of the run, which a rollback would restore. The plan and the snapshot
   // must outlive this object.
-  Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before = {});
+  Placement(const plan::Plan& plan,
+            const Snapshot& now,
+            const Baseline& before = {},
+            GroupLimits limits = {});
 
   // Reserves capacity for the requested replicas. Returns an empty string on success, or the reason
   // why they cannot be placed. Checks placement tags, unique_tag, max_ha_assets, and server and
@@ -67,6 +78,7 @@ class Placement {
 
   const plan::Plan& plan_;
   const Snapshot& now_;
+  const GroupLimits limits_;
   std::set<std::string> running_;     // versions currently running
   std::set<std::string> during_run_;  // running, target and rollback versions
   Room disk_;

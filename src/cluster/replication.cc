@@ -196,7 +196,7 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
   }
 
   const auto select_in_order = [&] {
-    Placement placement(plan, now, before);
+    Placement placement(plan, now, before, context.group_limits);
     ScalingBudget budget(plan, groups, context.scaled);
     std::vector<ReplicationCandidate> candidates;
     std::set<std::string> kept_online;

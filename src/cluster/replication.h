@@ -52,6 +52,7 @@ struct ReplicationContext {
   plan::ShortOutages short_outages = {};
   // Returns why the run cannot change the group, or an empty string if it can. Optional.
   std::function<std::string(const RaftGroupView&)> find_obstacle = nullptr;
+  GroupLimits group_limits = {};  // only an estimate may omit them
 };
 
 // Returns the streams and consumers that need extra replicas to stay online under the plan's

@@ -38,7 +38,8 @@ struct SingleReplica {
     }
     for (const auto& [node, zone] : zones)
       now.nodes.at(node).varz->tags = {zone};
-    const auto candidates = cluster::replication_candidates(fixture.plan, now);
+    const auto candidates =
+        cluster::replication_candidates(fixture.plan, now, {}, {.group_limits = configured});
     if (candidates.empty()) return "not selected";
     return candidates.front().obstacle.empty() ? "kept online" : candidates.front().obstacle;
   }
@@ -47,6 +48,7 @@ struct SingleReplica {
       FakeStream{.copies = {"D"}, .leader = "D", .replicas = 1, .consumers = {{}}}};
   std::uint64_t space = 1'000'000;
   int max_ha_assets = 0;
+  cluster::GroupLimits configured;
   std::map<std::string, std::string> versions;
   std::map<std::string, std::string> zones;
 };
@@ -136,6 +138,15 @@ TEST_SUITE("streams") {
     CHECK(decision() == "kept online");
     max_ha_assets = 2;
     CHECK(has(decision(), "max_ha_assets"));
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "before 2.11, max_ha_assets comes from the configs") {
+    configured = {{"A", 0}, {"B", 2}, {"D", 2}};
+    CHECK(decision() == "kept online");
+    configured["B"] = 1;
+    CHECK(has(decision(), "B would exceed its max_ha_assets"));
+    configured["B"].reset();
+    CHECK(has(decision(), "is unknown"));
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "moves and repairs also need enough zones for unique_tag") {
