@@ -75,6 +75,10 @@ std::string find_reason_not_to_scale(const plan::Plan& plan,
                        base::format_bytes(max_size));
   }
 
+  // Source: nats-server server/stream.go, checkStreamCfg.
+  if (stream.config.reported["persist_mode"].text() == "async")
+    return "a stream with persist_mode async cannot be replicated";
+
   // The leader counts a sourced message as stored once it is proposed, and a scale-down drops
   // pending proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with
   // 2.11.17 to 2.14.5.

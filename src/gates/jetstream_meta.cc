@@ -197,15 +197,6 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
                             "meta group: " + (problem.empty() ? "a peer without a name" : problem),
                             expected);
         }
-
-        const auto pending = meta.view->pending.value_or(0);
-        if (pending > 0 && meta.before && pending >= meta.before->pending.value_or(0)) {
-          results.not_met(
-              meta.leader,
-              fmt::format("the meta group's backlog of {} pending entries is not shrinking",
-                          pending),
-              "none, or a decreasing number");
-        }
       });
 }
 

@@ -403,7 +403,7 @@ incompatibilities:
       - kind: upgrade
         from: "<2.15"
         to: ">=2.15"
-        when: { stream: { consumer_count: ">1000", max_consumers: "!>0" } }
+        when: { stream: { consumer_count: ">999", max_consumers: "!>0" } }
         what: "{to} limits a stream to 1000 consumers by default: {matches}."
 
   - id: consumer-replicas

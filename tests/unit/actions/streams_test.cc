@@ -149,6 +149,11 @@ TEST_SUITE("streams") {
     CHECK(has(decision(), "is unknown"));
   }
 
+  TEST_CASE_FIXTURE(SingleReplica, "a stream with persist_mode async is not scaled") {
+    fixture.stream().settings.reported = base::Json::object({{"persist_mode", "async"}});
+    CHECK(has(decision(), "persist_mode"));
+  }
+
   TEST_CASE_FIXTURE(SingleReplica, "moves and repairs also need enough zones for unique_tag") {
     fixture.stream() = {.copies = {"A", "B"}, .replicas = 2};
     fixture.show([&](const std::string&, nats::Jsz& jsz) {

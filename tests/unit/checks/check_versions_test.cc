@@ -206,11 +206,11 @@ TEST_SUITE("checks: versions") {
       cluster.change(node, [&](auto& server) { server.jsz = jsz; });
     };
     host_consumers("A", 0);
-    host_consumers("B", 400);
+    host_consumers("B", 399);
     CHECK_FALSE(finds(findings(checks::check_versions), "consumer-limit"));
-    host_consumers("B", 401);
+    host_consumers("B", 400);
     CHECK(finds(findings(checks::check_versions), "consumer-limit"));
-    host_consumers("B", 401, "edge");  // a different stream with the same name
+    host_consumers("B", 400, "edge");  // a different stream with the same name
     CHECK_FALSE(finds(findings(checks::check_versions), "consumer-limit"));
   }
 

@@ -274,7 +274,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK_FALSE(has(missing, "remove-peer"));
   }
 
-  TEST_CASE("pending meta entries that do not decrease are unhealthy") {
+  TEST_CASE("queued API requests do not make the meta group unhealthy") {
     JetStreamFixture fixture;
     const auto waiting = [](std::uint64_t count) {
       return [count](const std::string& node, nats::Jsz& jsz) {
@@ -284,8 +284,8 @@ TEST_SUITE("gates: jetstream") {
     fixture.show(waiting(9));
     fixture.show(waiting(4));
     CHECK(fixture.is_met({"meta-peers-current"}));
-    fixture.show(waiting(4));
-    CHECK_FALSE(fixture.is_met({"meta-peers-current"}));
+    fixture.show(waiting(9));
+    CHECK(fixture.is_met({"meta-peers-current"}));
   }
 
   TEST_CASE("a stream without a leader is unhealthy although every server is healthy") {

@@ -156,7 +156,7 @@ const std::vector<Exposure> kExposures = {
     {"consumer-limit",
      {"2.14.7", "2.15.1"},
      {"2.14.5", "2.14.7"},
-     {R"("consumer_count":1001,"max_consumers":-1)"},
+     {R"("consumer_count":1000,"max_consumers":-1)"},
      {R"("consumer_count":1001,"max_consumers":5000)"}},
     {"gateway-queue-interest",
      {"2.10.27", "2.10.27"},

@@ -92,8 +92,8 @@ TEST_CASE("a downgrade reports the store index, the minor version and unfinished
 TEST_CASE("upgrades to 2.12 and 2.15 report the new restrictions on clients") {
   CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "note");
   CHECK(verdict(cluster("2.14.7", "2.15.1"), "desired-state") == "");
-  const auto many = stream("APP/KV", R"({"consumer_count":1005})");
-  const auto few = stream("APP/KV", R"({"consumer_count":1000})");
+  const auto many = stream("APP/KV", R"({"consumer_count":1000})");
+  const auto few = stream("APP/KV", R"({"consumer_count":999})");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "consumer-limit") == "risk");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "consumer-limit") == "");
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "consumer-limit") == "");
