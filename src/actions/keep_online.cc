@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/keep_online.h"
+
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
 #include "actions/jetstream/meta_snapshot.h"
@@ -31,6 +33,14 @@ constexpr const char* kIncompleteCopy = "a new replica is missing messages";
 constexpr const char* kNotRestored = "replica count not restored";
 constexpr auto kCopyTimeout =
     std::chrono::seconds(5);  // a copy that is current may still be writing
+
+const findings::Kind kScalingReset(
+    {.id = "scaling-reset",
+     .severity = findings::Severity::note,
+     .why = "Someone removed the replicas that were to keep it online.",
+     .explanation = "An application that creates or updates its stream at startup resets the "
+                    "replica count. natsctl then scales the stream up again before its server "
+                    "stops. At the end of the run, the stream stays on that server."});
 
 // ---- restore-replicas
 
@@ -137,6 +147,35 @@ Result<Failures> persist_scale_up(Context& context, const GroupKeys& keys) {
   return failures;
 }
 
+std::vector<cluster::ReplicationCandidate> find_candidates(const Context& context,
+                                                           const cluster::Snapshot& now) {
+  cluster::ReplicationContext known{.group_limits = config::read_group_limits(context.plan, now)};
+  if (context.steps != nullptr) known.short_outages = context.steps->short_outages;
+  return cluster::replication_candidates(context.plan, now, context.before, known);
+}
+
+// Scales groups that are recorded in context.scaled, and verifies their new replicas.
+Result<Failures> scale_recorded(Context& context,
+                                const GroupKeys& keys,
+                                const plan::Replication& total) {
+  GroupKeys streams;
+  GroupKeys consumers;
+  for (const auto& key : keys)
+    (context.scaled.at(key).group.consumer.empty() ? streams : consumers).insert(key);
+
+  const auto timeout = copy_timeout(context, total);
+  auto failures = TRY(scale_groups(context, streams, timeout));
+  failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
+  failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
+  failures.merge(TRY(persist_scale_up(context, without_failed(context, keys, failures))));
+  failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
+
+  const auto kept = without_failed(context, keys, failures);
+  note_failures(
+      context, "messages may be redelivered", TRY(replicate_acknowledgments(context, kept)));
+  return failures;
+}
+
 Result<Failures> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
@@ -144,26 +183,41 @@ Result<Failures> scale_up(Context& context) {
     return Failures();
   }
 
-  cluster::ReplicationContext known{.group_limits = config::read_group_limits(context.plan, now)};
-  if (context.steps != nullptr) known.short_outages = context.steps->short_outages;
-  const auto candidates = cluster::replication_candidates(context.plan, now, context.before, known);
+  const auto candidates = find_candidates(context, now);
   auto failures = TRY(record_candidates(context, candidates));
-  GroupKeys streams;
-  GroupKeys consumers;
-  for (const auto& [key, original] : context.scaled)
-    (original.group.consumer.empty() ? streams : consumers).insert(key);
+  const auto keys = without_failed(context, keys_of(context.scaled), failures);
+  failures.merge(TRY(scale_recorded(context, keys, cluster::total_of(candidates))));
+  return failures;
+}
 
-  const auto timeout = copy_timeout(context, cluster::total_of(candidates));
-  failures.merge(TRY(scale_groups(context, streams, timeout)));
-  failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
-  failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
-  failures.merge(
-      TRY(persist_scale_up(context, without_failed(context, keys_of(context.scaled), failures))));
-  failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
+// The versions that run now may rule out what was safe at the start. The gate before the stop then
+// names the risk.
+Result<Failures> scale_up_again(Context& context) {
+  const auto now = TRY(poll_all_streams(context));
+  const auto reset = find_reset_groups(context.scaled, now, context.step.node);
+  const auto candidates = find_candidates(context, now);
+  GroupKeys keys;
+  Failures obstacles;
+  for (const auto& [key, group, obstacle] : candidates) {
+    const bool is_reset = reset.contains(key) || reset.contains(group.stream_key());
+    if (!is_reset || !context.scaled.contains(key)) continue;
+    if (!obstacle.empty()) {
+      obstacles[key] = obstacle;
+      continue;
+    }
+    keys.insert(key);
+    context.scaled[key] = original_state_of(group);  // the replica may be on another server now
+  }
+  note_failures(context, kNotOnline, obstacles);
+  if (keys.empty()) return Failures();
 
-  const auto kept = without_failed(context, keys_of(context.scaled), failures);
-  note_failures(
-      context, "messages may be redelivered", TRY(replicate_acknowledgments(context, kept)));
+  TRY(context.run.record_scaled(context.scaled));
+  TRY(wait_for_publishers(context));
+  auto failures = TRY(scale_recorded(context, keys, cluster::total_of(candidates)));
+  findings::Findings notes;
+  for (const auto& key : without_failed(context, keys, failures))
+    notes.push_back(kScalingReset.at(cluster::path_of(key), "It was scaled to R3 again."));
+  context.run.record_findings(notes);
   return failures;
 }
 
@@ -208,7 +262,7 @@ Result<Failures> add_complete_replicas(Context& context) {
   return failures;
 }
 
-Result<void> try_add_replicas(Context& context) {
+Result<void> try_to_scale(Context& context, Result<Failures> (*scale)(Context&)) {
   const auto risk = [](const cluster::RaftGroupView& group,
                        const std::string& reason) -> std::optional<findings::Finding> {
     const auto* kind = cluster::restart_risk(group);
@@ -218,7 +272,7 @@ Result<void> try_add_replicas(Context& context) {
   return run_best_effort(
       context,
       {.failure = kNotOnline,
-       .attempt = [&] { return add_complete_replicas(context); },
+       .attempt = [&] { return scale(context); },
        .undo = [&](const GroupKeys& keys) { return undo_scale_up(context, keys); },
        .risk = risk});
 }
@@ -271,9 +325,28 @@ Lines commands_that_restore_replicas(const Manual& manual, const playbook::Step&
 
 }  // namespace
 
+GroupKeys find_reset_groups(const ScaledGroups& scaled,
+                            const cluster::Snapshot& now,
+                            const std::string& node) {
+  GroupKeys keys;
+  if (scaled.empty()) return keys;
+  const auto groups = cluster::shared_raft_groups(now);
+  for (const auto& [key, original] : scaled) {
+    const auto at = groups->find(key);
+    if (at != groups->end() && original.has_grown() && at->second.replica_on(node) &&
+        at->second.leader() && at->second.leader()->expected_replicas() == original.replicas)
+      keys.insert(key);
+  }
+  return keys;
+}
+
+Result<void> scale_reset_groups(Context& context) {
+  return try_to_scale(context, scale_up_again);
+}
+
 Action add_replicas() {
   return {.name = "add-replicas",
-          .apply = try_add_replicas,
+          .apply = [](Context& context) { return try_to_scale(context, add_complete_replicas); },
           .manual_commands = commands_that_add_replicas};
 }
 

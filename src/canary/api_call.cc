@@ -18,12 +18,13 @@ constexpr std::string_view kApiPrefix = "$JS.API.";
 
 // Errors that occur in normal operation. Source: nats-server server/errors.json.
 constexpr int kNotFoundStatus = 404;
-constexpr std::array kOrdinaryErrors = {
-    10004, 10005, 10006, 10007, 10008,
-    10009, 10023, 10041, 10118, 10119,  // no leader, or too few peers
-    10013, 10043, 10057, 10058, 10065,
-    10099, 10100, 10105, 10148, 10149,  // already exists, or was deleted
-    10002, 10027, 10028, 10047};        // a limit is reached
+constexpr std::array kOrdinaryErrors = {10004, 10005, 10006, 10007, 10008, 10009,
+                                        10023, 10041, 10118, 10119,  // no leader, or too few peers
+                                        10013, 10043, 10057, 10065, 10099, 10100,
+                                        10105, 10149,  // already exists, or was deleted
+                                        10002, 10027, 10028, 10047};  // a limit is reached
+
+constexpr std::array kConflicts = {10058, 10148};  // of a stream, and of a consumer
 
 std::string sanitized(const std::string& text) {
   constexpr std::size_t kMaxLength = 120;
@@ -74,6 +75,8 @@ std::optional<ApiCall> parse_api_advisory(const std::string& account, std::strin
   const auto& error = (*response)["error"];
   call.error_code = static_cast<int>(error["err_code"].integer());
   call.error = sanitized(error["description"].text());
+  call.is_conflict = base::contains(kConflicts, call.error_code);
+  if (call.is_conflict) return call;
   if (error["code"].integer() == kNotFoundStatus ||
       base::contains(kOrdinaryErrors, call.error_code))
     return std::nullopt;

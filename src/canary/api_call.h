@@ -33,10 +33,13 @@ struct ApiCall {
   base::WallTime time;  // by that server's clock
   int error_code = 0;   // 0: the request succeeded
   std::string error = {};
+  // The stream or consumer exists with a different config. That is routine, unless natsctl has
+  // changed the config.
+  bool is_conflict = false;
 };
 
 // Parses a JetStream API advisory. Returns nullopt for requests from natsctl or the servers
-// themselves, and for routine errors that do not indicate a regression: "not found", conflicts,
+// themselves, and for routine errors that do not indicate a regression: "not found",
 // exhausted limits and elections. The input is untrusted, since any client in the account can
 // publish it.
 std::optional<ApiCall> parse_api_advisory(const std::string& account, std::string_view advisory);

@@ -85,7 +85,9 @@ base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& 
     removals->add(domain, account, message.data);
     auto call = parse_api_advisory(account, message.data);
     const std::lock_guard lock(inbox->mutex);
-    if (call && inbox->calls.size() < kMaxQueuedCalls) inbox->calls.push_back(*std::move(call));
+    if (!call) return;
+    auto& queue = call->is_conflict ? inbox->conflicts : inbox->calls;
+    if (queue.size() < kMaxQueuedCalls) queue.push_back(*std::move(call));
   };
   auto is_connected = TRY(api->subscribe(stream.account, kApiAdvisorySubject, receive));
   removals->watch(stream, earliest_server_time(poller_.cached()), std::move(is_connected));
@@ -135,6 +137,40 @@ void Observer::update(const cluster::Baseline& before, const std::string& releas
   for (auto& call : calls)
     analysis.add_call(std::move(call));
   analysis.observe(poller_.cached(), before, release);
+}
+
+void Observer::discard_calls() {
+  const std::lock_guard lock(inbox_->mutex);
+  inbox_->calls.clear();
+}
+
+void Observer::count_rejections(std::set<std::string> scaled) {
+  std::unique_lock lock(inbox_->mutex);
+  const auto conflicts = std::exchange(inbox_->conflicts, {});
+  lock.unlock();
+  for (const auto& call : conflicts) {
+    const auto path = call.kind.account + "/" + call.kind.stream;
+    if (scaled.contains(path) || scaled_.contains(path)) ++rejections_[call.kind];
+  }
+  scaled_ = std::move(scaled);
+}
+
+std::string Observer::describe_rejections() const {
+  constexpr std::size_t kMaxNamedCauses = 3;
+  std::size_t total = 0;
+  std::set<std::string> streams;
+  std::set<std::string> applications;
+  for (const auto& [kind, count] : rejections_) {
+    total += count;
+    streams.insert(kind.account + "/" + kind.stream);
+    applications.insert(kind.application);
+  }
+  if (total == 0) return {};
+  return fmt::format(
+      "Rejected during scaling: {} from {} to create {} with a different configuration",
+      base::count_of(total, "request"),
+      base::first_few({applications.begin(), applications.end()}, kMaxNamedCauses),
+      base::first_few({streams.begin(), streams.end()}, kMaxNamedCauses));
 }
 
 void Observer::count_arrivals() {

@@ -28,6 +28,16 @@ class Observer {
   // for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
 
+  // Forgets the API calls so far, which predate the analysis.
+  void discard_calls();
+
+  // Counts the requests since the last call that were rejected because of a different config, for
+  // the streams that natsctl has scaled since then. `scaled` has the current ones, as "ACCOUNT/STREAM".
+  void count_rejections(std::set<std::string> scaled);
+
+  // Returns a line about those requests for the summary of a run; empty if there were none.
+  std::string describe_rejections() const;
+
   static constexpr base::nanoseconds kCountInterval = std::chrono::seconds(1);
 
   // Asks the leaders of a few quiet streams how many publishes have arrived, at most once per interval
@@ -46,6 +56,7 @@ class Observer {
   struct Inbox {
     std::mutex mutex;
     std::vector<ApiCall> calls;
+    std::vector<ApiCall> conflicts;
   };
 
   base::Result<void> subscribe_to_account(const cluster::RaftGroupView& stream,
@@ -57,6 +68,8 @@ class Observer {
   std::optional<std::string> route_;  // the ID of the temporary node, or else the busy node
   std::map<std::string, base::Result<cluster::JetStreamApi>> apis_;  // by domain
   std::set<std::string> unobserved_;
+  std::set<std::string> scaled_;
+  std::map<RequestKind, std::size_t> rejections_;
   std::map<std::pair<std::string, std::string>, base::Time> next_count_;  // by stream and leader
 };
 

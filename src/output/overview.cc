@@ -90,6 +90,12 @@ std::string temporary_changes(const plan::Plan& plan,
   return base::join(changes, "; ");
 }
 
+std::string describe_rejected_requests(const Texts& scaled) {
+  if (scaled.empty()) return {};
+  return fmt::format("requests to create {} again, until the run ends (error 10058)",
+                     scaled.size() == 1 ? "it" : "them");
+}
+
 std::string describe_expected_outage(const playbook::Steps& steps, const Texts& names) {
   if (names.empty()) return {};
   std::chrono::seconds longest{};
@@ -270,6 +276,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("clients", describe_drains(preview.forecast), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
+         row("rejected", describe_rejected_requests(details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          rows("hosts", details.host_changes, kMaxHostChanges, terminal) +
          row("caution", details.caution, terminal);

@@ -3,6 +3,7 @@
 
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/replicas.h"
+#include "actions/keep_online.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/wait.h"
@@ -82,6 +83,13 @@ std::string describe_missing_clients(const findings::Findings& missing) {
            missing.front().what;
   return ", but some clients have not reconnected: " + base::first_few(names, kMaxNames) +
          "; check their logs and restart them";
+}
+
+std::set<std::string> paths_of_scaled_streams(const RunState& state) {
+  std::set<std::string> paths;
+  for (const auto& [key, original] : state.scaled)
+    paths.insert(cluster::path_of(original.group.stream_key()));
+  return paths;
 }
 
 }  // namespace
@@ -219,6 +227,7 @@ void Execution::observe_canary(const Step& step) {
   const bool is_needed =
       (begins || context.canary != nullptr) && !step.is_undo() && !step.type().removes_temp_node();
 
+  if (context.canary == nullptr) canary_.discard_calls();
   if (begins && context.canary == nullptr) {
     for (const auto& finding : run.findings) {
       if (canary::is_traffic_failure(finding)) canary_.analysis.assume_worked(finding.subject);
@@ -233,18 +242,49 @@ void Execution::observe_canary(const Step& step) {
   const bool is_planned_restart = std::ranges::any_of(run.steps.list, is_restart) &&
                                   run.phase_of(step.node) != NodePhase::recovering &&
                                   !playbook::operation_of(run.steps).restarts_faulty_server;
-  if (!is_needed && !is_planned_restart) return canary_.unsubscribe();
+  // They also show the requests that fail because a stream is scaled.
+  const bool is_scaled =
+      !step.is_undo() && !step.type().concerns_temp_node() &&
+      playbook::has_effect(run.steps, playbook::Effect::adds_replicas) &&
+      (step.type().effect == playbook::Effect::adds_replicas || !run.scaled.empty());
+  canary_.count_rejections(paths_of_scaled_streams(run));
+  if (!is_needed && !is_planned_restart && !is_scaled) return canary_.unsubscribe();
   canary_.subscribe(step.node);
   if (is_needed) canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
 }
 
 std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
+  std::vector<std::string> lines;
   // After a rollback, errors caused by the new version no longer apply.
-  if (!canary_.analysis.has_canary() || is_rolled_back(outcome.reason)) return {};
-  const bool is_complete = state().remaining_steps().empty();
-  if (is_complete)
-    canary_.update(state().before, keeps_release(state().steps) ? "" : state().release);
-  return canary_.summarize(outcome.risks, is_complete);
+  if (canary_.analysis.has_canary() && !is_rolled_back(outcome.reason)) {
+    const bool is_complete = state().remaining_steps().empty();
+    if (is_complete)
+      canary_.update(state().before, keeps_release(state().steps) ? "" : state().release);
+    lines = canary_.summarize(outcome.risks, is_complete);
+  }
+  canary_.count_rejections(paths_of_scaled_streams(state()));
+  if (auto line = canary_.describe_rejections(); !line.empty()) lines.push_back(std::move(line));
+  return lines;
+}
+
+// Returns whether the step's server is yet to stop, and has a stream that has lost its additional
+// replicas.
+bool Execution::has_reset_groups(const Step& step) const {
+  const auto phase = state().phase_of(step.node);
+  if (state().scaled.empty() || !step.is_of_member() || is_changed(phase) ||
+      phase == NodePhase::recovering)
+    return false;
+  const auto now = context.poller.cached();
+  const auto is_complete = [&](const plan::Node& node) {
+    const auto* sample = now.find(node.name);
+    return sample != nullptr && sample->varz &&
+           (!sample->jetstream || !sample->jetstream->jsz.disabled);
+  };
+  if (!std::ranges::all_of(context.plan.nodes, is_complete)) return false;
+  const auto before = state().before.find(step.node);
+  const bool has_restarted = phase == NodePhase::restarting && before != state().before.end() &&
+                             before->second.server_id != now.nodes.at(step.node).varz->server_id;
+  return !has_restarted && !actions::find_reset_groups(state().scaled, now, step.node).empty();
 }
 
 Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop) {
@@ -294,6 +334,7 @@ void Execution::watch(const Step& step) {
                          step.type().effect != playbook::Effect::reloads_config;
   if (has_crash || leases.conflict() || (are_all_silent && !find_outage().empty()) ||
       find_lost_temp_node(step) != nullptr ||
+      (step.gate && watches_resets_ && has_reset_groups(step)) ||
       (step.gate && (!find_stalls_to_undo(step).empty() || !find_copies_to_resume(step).empty())))
     disturbance_.request_stop();
   watched_at_ = context.clock.now();
@@ -350,6 +391,9 @@ StepResult Execution::run_with_retries(const Step& step,
 
     observe_canary(step);
     if (done) done = end_stalls(step, stop);
+    const bool was_reset = has_reset_groups(step);
+    if (done && was_reset) done = steps.scale_reset_groups(step, stop);
+    watches_resets_ = !was_reset || !has_reset_groups(step);
 
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;

@@ -159,6 +159,7 @@ struct Execution {
   bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
   actions::GroupKeys find_copies_to_resume(const playbook::Step& step) const;
+  bool has_reset_groups(const playbook::Step& step) const;
   base::Result<void> end_stalls(const playbook::Step& step, const std::stop_token& stop);
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
@@ -172,6 +173,7 @@ struct Execution {
   std::set<std::pair<std::string, std::string>> undone_stalls_;  // (group key, step ID)
   actions::GroupKeys resumed_copies_;                            // since the last restart
   bool has_restarted_ = false;
+  bool watches_resets_ = false;  // not if scaling has just turned out to be impossible
 };
 
 }  // namespace run

@@ -3,6 +3,7 @@
 
 #include "actions/jetstream/damaged_leaders.h"
 #include "actions/jetstream/replicas.h"
+#include "actions/keep_online.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -420,6 +421,16 @@ Result<void> StepRunner::resume_copies(const playbook::Step& step,
       context, {.failure = "the mirror or source has not resumed", .attempt = [&] {
                   return actions::restart_stalled_sources(context, streams);
                 }});
+}
+
+Result<void> StepRunner::scale_reset_groups(const playbook::Step& step,
+                                            const std::stop_token& stop) {
+  ActionCall call(*this, step, stop);
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
+  call.context.add_note = [&](const std::string& note) { report_progress(step, note); };
+  auto scaled = actions::scale_reset_groups(call.context);
+  last_change_ = context_.clock.now();
+  return scaled;
 }
 
 StepResult StepRunner::wait_for_other_nodes(const playbook::Step& step,

@@ -219,6 +219,7 @@ bool Scenario::change_workload(const Words& words) {
   } else if (words[0] == "scale") {
     stream->copies = base::split(option(words, "on"), ',');
     replicas_[stream->name] = stream->replicas = static_cast<int>(stream->copies.size());
+    if (!base::contains(stream->copies, stream->leader)) stream->leader = stream->copies.front();
   } else if (words[0] == "delete" || words[0] == "strand") {
     if (words[0] == "strand") world().stranded_streams.push_back(stream->name);
     streams.erase(stream);
