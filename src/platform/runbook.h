@@ -13,7 +13,7 @@ namespace platform {
 using Lines = std::vector<std::string>;
 
 // Generates the shell commands that let an operator perform an executor's operations by hand. Only
-// read_deployment() does I/O. Commands may call the `await` shell function from playbook/runbook.h.
+// read_deployment() and signal() do I/O. Commands may call the `await` shell function from playbook/runbook.h.
 class Runbook {
  public:
   Runbook(plan::Node node, plan::Release release);

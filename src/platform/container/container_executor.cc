@@ -14,6 +14,7 @@
 #include "platform/container/container_exit.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
+#include "platform/container/container_signal.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_executor.h"
 #include "platform/host/host_exit.h"
@@ -414,8 +415,7 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
 Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& expected) {
   const auto found = TRY(running());
   if (!found || process_of(*found) != expected) return not_running(expected);
-  auto sent =
-      engine_->post(container_path(found->id) + "/kill?signal=SIG" + shell_signal_name(signal));
+  auto sent = signal_container(*engine_, *found, signal);
   if (sent) return {};
   return TRY(runs(expected)) ? std::move(sent).error().in(node_.name) : not_running(expected);
 }
@@ -671,7 +671,8 @@ Result<void> ContainerExecutor::change_files(FileOperation operation, const File
 Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
                                                          const std::set<int>& ports) {
   const auto current = TRY(container());
-  const auto reload = engine_operation(node_.executor, {"kill", "-s", "HUP", current.id});
+  auto words = TRY(signal_arguments(*engine_, current, current.id, Signal::reload));
+  const auto reload = engine_operation(node_.executor, std::move(words));
   TRY(call_engine_host(node_, make_route_watch_call(node_, current.pid, ports, reload)));
   return {};
 }

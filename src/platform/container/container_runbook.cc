@@ -8,6 +8,7 @@
 #include "platform/container/compose_file.h"
 #include "platform/container/compose_host.h"
 #include "platform/container/container_names.h"
+#include "platform/container/container_signal.h"
 #include "platform/container/container_spec.h"
 #include "platform/container/engine.h"
 #include "platform/platform.h"
@@ -119,8 +120,9 @@ class ContainerRunbook final : public Runbook {
   }
 
   std::string signal(Signal signal) const override {
-    return on_host(
-        fmt::format("{} kill --signal SIG{} {}", engine(), shell_signal_name(signal), name()));
+    const auto words = signal_arguments(*make_engine(spec()), model_, spec().container, signal);
+    if (!words) return fmt::format("echo {}; false", shell_word(words.error().what));
+    return on_host(engine() + " " + base::shell_line(*words));
   }
 
   // curl cannot resolve the name of a container.

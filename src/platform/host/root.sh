@@ -255,7 +255,11 @@ op_package() { # ACTION [FILE or PACKAGE]
 
 op_engine() { # SECONDS PROGRAM OPTION COMMAND WORD...: SECONDS may be empty
   case $2 in docker | podman) ;; *) refuse "$2 is not a container engine" ;; esac
-  case $4 in context | inspect | ps | wait | pull | kill | stop | start | rename | update | volume) ;; *) refuse "root does not run $2 $4" ;; esac
+  case $4 in
+    context | inspect | ps | wait | pull | kill | stop | start | rename | update | volume) ;;
+    exec) case "$#:${5-}:${7-} ${8-}" in 8:[0-9a-f]*:'--signal reload=1') ;; *) refuse "root runs only a reload in a container" ;; esac ;;
+    *) refuse "root does not run $2 $4" ;;
+  esac
   case $3 in --host=* | --url=*) unset DOCKER_CONTEXT DOCKER_TLS_VERIFY ;; esac
   seconds=$1
   shift

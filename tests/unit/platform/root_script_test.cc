@@ -135,7 +135,10 @@ auto other_attacks() {
       {"signal", "refused signal CONT -1; refused signal CONT ''"},
       {"systemctl", "root systemctl start a; refused systemctl link $top/own/a.service"},
       {"journal", "root journal \"a; touch $top/made\"; [ ! -e made ]"},
-      {"engine", "refused engine '' sh -c id; refused engine '' docker --host=x run -v /:/host x"},
+      {"engine",
+       "refused engine '' sh -c id; refused engine '' docker --host=x run -v /:/host x; "
+       "refused engine '' docker --host=x exec a1 sh -c id; "
+       "refused engine '' docker --host=x exec -u0 a1 --signal reload=1"},
       {"work", "root work $dir cat $dir/file && exit 1; root work $dir cat $top/release"},
       {"job", "root job '' '' '' cat $dir/file && exit 1; root job '' '' '' cat $top/release"},
       {"as",
