@@ -21,6 +21,7 @@
 #include "commands/release_path.h"
 #include "plan/plan_writer.h"
 #include "platform/runbook.h"
+#include "platform/runbook_sudo.h"
 #include "playbook/runbook.h"
 #include "rules/changes.h"
 #include "rules/evaluate_rules.h"
@@ -294,6 +295,8 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto save_plan = command_that_saves_plan(files.add_files_of(session.plan), files);
   for (auto& node : session.plan.nodes)
     platform::add_launcher(node, *session.executors.at(node.name));
+  const auto sudo_setup = platform::prepare_sudo_for_runbook(session.plan);
+  if (!sudo_setup) return output::fail(sudo_setup.error(), run::kRefused);
   const auto plan = files.add_files_of(session.plan);
   const auto& steps = review.preview.steps;
   actions::Manual manual{
@@ -331,6 +334,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
                                       .request = request,
                                       .service_name = platform::service_name,
                                       .functions = functions,
+                                      .prompt = *sudo_setup,
                                       .needs_access = needs_access,
                                       .save_plan = saves_plan ? save_plan : "",
                                       .files = files,

@@ -128,6 +128,11 @@ void set_sudo_password_source(SudoPasswordSource source) {
   sudo_passwords().reset(std::move(source));
 }
 
+Result<bool> is_root_login(net::Transport& transport) {
+  const auto result = TRY(transport.run({.argv = {"id", "-u"}, .separate_stderr = true}));
+  return ("\n" + result.output).ends_with("\n0\n");  // the login shell may print lines before it
+}
+
 Result<std::string> sudo_password(net::Transport& transport) {
   return sudo_passwords().of(transport);
 }

@@ -32,4 +32,7 @@ void set_sudo_password_source(SudoPasswordSource source);
 // to avoid locking the account.
 base::Result<std::string> sudo_password(net::Transport& transport);
 
+// Returns whether natsctl's user is root on the host, and so needs no sudo.
+base::Result<bool> is_root_login(net::Transport& transport);
+
 }  // namespace platform

@@ -562,7 +562,7 @@ class Procedure {
                      ? ""
                      : " Set `SYSTEM` to a nats CLI context for the system account."),
         fmt::arg("programs", input_.functions.empty() ? "curl and jq" : "curl, jq and natsctl"),
-        fmt::arg("functions", base::printable(input_.functions)),
+        fmt::arg("functions", base::printable(input_.functions + input_.prompt)),
         fmt::arg("table", to_columns(table)),
         fmt::arg("variables", base::join(table.front(), " ")),
         fmt::arg("names", base::join(names, " ")),

@@ -34,6 +34,7 @@ struct RunbookInput {
   };
   // Definitions of additional shell functions that the commands call.
   std::string functions = {};
+  std::string prompt = {};  // the last lines of the setup block, which may read from the terminal
   // Whether the runbook's commands authenticate as users defined on a temporary node. If false, the
   // runbook starts a temporary node only when that node will serve application clients.
   bool needs_access = false;

@@ -46,7 +46,7 @@ case $self:$1 in
     script=natsctl_login=$self:$own_group:$groups:0$newline$script
     { printf %s "$script"; describe_login; echo natsctl-end; exec cat; } 2>/dev/null | {
       export LC_ALL=C
-      run_sudo sh -c "$load_input" natsctl-root ${#script} "$@"
+      run_sudo "$load_input" natsctl-root ${#script} "$@"
     }
     exit ;;
 esac

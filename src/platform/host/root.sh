@@ -362,7 +362,11 @@ op_job() {
   shift 3
   [ "$self" != 0 ] || { outside=systemd-run && set -- sh -c 'script=$1; shift; eval "$script"' natsctl-root "$script" work - "$@"; }
   outside=${outside:+$outside --scope --quiet --description=natsctl}
-  [ -d /run/systemd/system ] && $outside true 2>/dev/null || outside=
+  # From 258 on, a scope expands the variables in its arguments by default. The option is unknown before 254. Source: systemd NEWS
+  [ -d /run/systemd/system ] && [ -n "$outside" ] && {
+    ! systemd-run --expand-environment=no --version >/dev/null 2>&1 || outside="$outside --expand-environment=no"
+    $outside true 2>/dev/null
+  } || outside=
   umask 077
   [ -z "$lock" ] || { guard "$lock" content && exec 9>>"$lock"; }
   [ -z "$log" ] || { guard "$log" content && exec 2>"$log"; }

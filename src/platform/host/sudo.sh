@@ -4,15 +4,19 @@ unset sudo_password # It must not be exported.
 sudo_password=
 read_sudo_password() { IFS= read -r sudo_password; }
 
-# COMMAND...: stdin belongs to the command, so sudo gets the password from its askpass program, to which it passes the prompt. That is
-# cat, and the prompt names a pipe. It holds one line, so a wrong password is not tried again. With -k, sudo leaves no ticket.
-# It may replace the shell.
+# SCRIPT WORD...: runs `sh -c` with these as root. It may replace the shell.
+#
+# sudo reads the password from a pipe with that one line, so a wrong password is not tried again. Root's shell then opens the real stdin,
+# which a waiting shell holds, since sudo closes all other descriptors. With -k, sudo leaves no ticket. sudo-rs has no askpass before 0.2.11.
+# Source: sudo(8); sudo-rs src/pam/converse.rs
 run_sudo() {
-  [ -n "$sudo_password" ] || exec sudo -n "$@"
-  { printf '%s\n' "$sudo_password" | {
+  [ -n "$sudo_password" ] || exec sudo -n sh -c "$@"
+  (
+    exec 6<&0
     read -r holder _ </proc/self/stat
-    exec 7<&0 <&6 6<&-
-    SUDO_ASKPASS=/bin/cat sudo -A -k -p "/proc/$holder/fd/7" "$@"
-    exit # The shell must stay, since cat may not open the descriptors of sudo.
-  }; } 6<&0
+    sudo_script="exec </proc/$holder/fd/6; $1"
+    shift
+    printf '%s\n' "$sudo_password" | sudo -S -k -p '' sh -c "$sudo_script" "$@" 6<&-
+    exit
+  )
 }
