@@ -10,7 +10,7 @@ rules:
 # Delete NATS Pods, and create short-lived trial Pods that validate the image.
 - { apiGroups: [""], resources: [pods], verbs: [get, list, create, delete] }
 - { apiGroups: [""], resources: [pods/log], verbs: [get] }
-# Connect to the servers. Not needed if natsctl can reach the Pods directly.
+# Connect to the servers. Not needed if natsctl can reach the Pods directly. Behind a gateway that passes only WebSockets, add `get`.
 - { apiGroups: [""], resources: [pods/portforward], verbs: [create] }
 # Optional: record Events, which appear in `kubectl describe statefulset`.
 - { apiGroups: [""], resources: [events], verbs: [create] }

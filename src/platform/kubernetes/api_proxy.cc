@@ -121,6 +121,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
     const auto url = cluster["cluster"]["server"].text();
     found.has_kubeconfig = true;
     found.server = url;
+    found.has_http_proxy = cluster["cluster"]["proxy-url"].is_text();
     found.tls_server_name = cluster["cluster"]["tls-server-name"].text();
     found.prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
   }
@@ -135,6 +136,9 @@ Result<ApiProxy::Location> ApiProxy::location() {
     found.name_space = base::read_or_empty(kServiceAccount / "namespace");
   if (found.name_space.empty()) found.name_space = "default";
 
+  for (const auto& user : config["users"].items()) {
+    if (user["user"]["exec"].is_object() && !prompts_) prompts_.emplace(process_);
+  }
   if (found.has_kubeconfig) {
     spec_.context = found.context;
     spec_.name_space = found.name_space;
@@ -180,10 +184,16 @@ Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {
   const auto path = request.path.substr(0, request.path.find('?'));
   auto response = TRY(send(request));
   const std::lock_guard guard(mutex_);
+  if (prompts_ && response.status != 0) prompts_->note_response();
   reads_.erase(path);
   if (request.method == "GET" && response.status / 100 == 2)
     reads_[path] = {base::current_clock().now() + kMaxReadAge, response.body};
   return response;
+}
+
+bool ApiProxy::is_signing_in() {
+  const std::lock_guard guard(mutex_);
+  return prompts_ && prompts_->is_pending();
 }
 
 std::optional<std::string> ApiProxy::recent(const std::string& path) {

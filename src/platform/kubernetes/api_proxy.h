@@ -6,6 +6,7 @@
 #include "net/http_client.h"
 #include "net/tunnel_process.h"
 #include "plan/plan.h"
+#include "platform/kubernetes/login_prompts.h"
 
 #include <map>
 #include <memory>
@@ -35,6 +36,7 @@ class ApiProxy {
     std::string context = {};
     std::string server = {};
     std::string tls_server_name = {};
+    bool has_http_proxy = false;
   };
 
   // Returns the shared proxy for the cluster and namespace in `spec`. It lives until natsctl exits.
@@ -56,6 +58,9 @@ class ApiProxy {
   base::Result<plan::fs::path> open();
 
   int interruptions() const { return process_.interruptions(); }
+
+  // Returns whether the credential plugin is probably waiting for the operator to sign in.
+  bool is_signing_in();
 
   // Sends a request, prepending Location::prefix to its path. Returns an error only if kubectl
   // fails to start; HTTP failures are reported in the response.
@@ -80,6 +85,7 @@ class ApiProxy {
   std::mutex mutex_;         // guards the members below
   plan::ExecutorSpec spec_;  // has the context and the namespace once they are known
   std::optional<Location> location_;
+  std::optional<LoginPrompts> prompts_;  // only with a credential plugin
   std::unique_ptr<net::HttpClient> idle_client_;
   std::map<std::string, Read> reads_;  // by path, without the query
 };

@@ -83,6 +83,10 @@ Error api_error(const net::HttpResponse& response) {
 
   // kubectl reports its own failures as plain text.
   const auto has = [&](const char* part) { return text.find(part) != std::string::npos; };
+  if (has("getting credentials")) {
+    return {ErrorCode::refused,
+            text + "; sign in with a kubectl command such as `kubectl version`, and try again"};
+  }
   const bool is_permanent = has("no such host") || has("x509: ") || has("admission webhook");
   return {is_permanent ? ErrorCode::io : ErrorCode::timeout,
           status ? text : "the Kubernetes API server cannot be reached: " + text};
@@ -123,7 +127,10 @@ Result<std::string> Kubectl::send(const net::HttpRequest& request) {
   const auto is_final = [&]() -> Result<bool> {
     if (request.method != "GET") TRY(base::confirm_lease());
     response = TRY(proxy_->request(limited));
-    if (is_success(response) || !has_responded) return true;
+    // Even a first request is repeated if it is throttled, or waits for the operator to sign in.
+    const bool is_delayed = response.status == HttpStatus::too_many_requests ||
+                            (response.status == 0 && proxy_->is_signing_in());
+    if (is_success(response) || (!has_responded && !is_delayed)) return true;
     if (response.status == HttpStatus::forbidden) return clock.now() >= denials_end;
     denials_end = clock.now() + kAuthorizationStartTimeout;
     return api_error(response).code != ErrorCode::timeout;

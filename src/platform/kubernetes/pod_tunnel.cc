@@ -10,6 +10,7 @@
 #include "platform/kubernetes/port_forward.h"
 #include "platform/varz_request.h"
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -33,12 +34,36 @@ class PodTunnel final : public net::Tunnel {
     const auto where = TRY(proxy_->location());
     const auto pod =
         fmt::format("{}/api/v1/namespaces/{}/pods/{}", where.prefix, where.name_space, spec_.pod);
-    auto api = net::connect_local(proxy);
-    if (!api) return Error(ErrorCode::io, "kubectl proxy has exited");
-    auto socket = forward_port(*std::move(api), pod, address.port);
-    if (socket || socket.error().code == ErrorCode::refused) return socket;
+    const auto forward = [&](Upgrade upgrade) -> Result<base::Descriptor> {
+      auto api = net::connect_local(proxy);
+      if (!api) return Error(ErrorCode::io, "kubectl proxy has exited");
+      return forward_port(*std::move(api), pod, address.port, upgrade);
+    };
+    const auto is_answered = [](const Result<base::Descriptor>& socket) {
+      return socket || socket.error().code == ErrorCode::refused;
+    };
+
+    const auto upgrade = upgrade_.load();
+    auto socket = forward(upgrade);
+    if (is_answered(socket)) return socket;
     if (is_stopped(proxy, pod))
       return Error(ErrorCode::refused, fmt::format("Pod {} is not running", spec_.pod));
+    if (upgrade == Upgrade::spdy && socket.error().code == ErrorCode::protocol) {
+      auto second = forward(Upgrade::websocket);
+      if (is_answered(second)) upgrade_ = Upgrade::websocket;
+      if (is_answered(second)) return second;
+      if (second.error().code == ErrorCode::invalid) {
+        return Error(ErrorCode::invalid,
+                     "missing Kubernetes permission `get pods/portforward`, which a gateway that "
+                     "passes only WebSockets requires; add it to your Role");
+      }
+    }
+    // Source: kubernetes/kubectl pkg/proxy/proxy_server.go, makeUpgradeTransport
+    if (socket.error().code == ErrorCode::protocol && where.has_http_proxy) {
+      return Error(ErrorCode::invalid,
+                   "`kubectl proxy` cannot forward ports through the kubeconfig's proxy-url; "
+                   "connect to the API server directly, or run natsctl's image in the cluster");
+    }
     if (socket.error().code != ErrorCode::invalid)
       return std::move(socket).error().in("port forwarding through the Kubernetes API server");
     return Error(ErrorCode::invalid,
@@ -63,6 +88,7 @@ class PodTunnel final : public net::Tunnel {
 
   const std::shared_ptr<ApiProxy> proxy_;
   const plan::ExecutorSpec spec_;
+  std::atomic<Upgrade> upgrade_ = Upgrade::spdy;  // the last one that has worked
 };
 
 }  // namespace

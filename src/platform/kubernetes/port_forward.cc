@@ -52,20 +52,13 @@ std::string to_word(std::size_t number) {
           static_cast<char>(number)};
 }
 
-std::size_t from_big_endian(std::string_view bytes) {
-  std::size_t number = 0;
-  for (const char byte : bytes)
-    number = number << 8U | static_cast<unsigned char>(byte);
-  return number;
-}
-
 std::string spdy_frame(std::size_t kind, const std::string& payload) {
   return to_word(kind) + to_word(payload.size()) + payload;
 }
 
-Result<SpdyFrame> receive_frame(int api, base::Time deadline) {
-  const auto head = TRY(net::receive_exactly(api, 8, deadline));
-  auto payload = TRY(net::receive_exactly(api, from_big_endian(head.substr(5)), deadline));
+Result<SpdyFrame> receive_frame(ApiStream& api, base::Time deadline) {
+  const auto head = TRY(api.receive_exactly(8, deadline));
+  auto payload = TRY(api.receive_exactly(from_big_endian(head.substr(5)), deadline));
   return SpdyFrame{from_big_endian(head.substr(0, 4)), (head[4] & 1) != 0, std::move(payload)};
 }
 
@@ -93,27 +86,13 @@ std::string syn_stream(std::size_t stream, int port) {
       to_word(stream) + unused + zlib_header + stored_block(headers) + stored_block(""));
 }
 
-Result<void> switch_to_spdy(int api, const std::string& pod, base::Time deadline) {
-  TRY(net::send_all(api,
-                    fmt::format("POST {}/portforward HTTP/1.1\r\nHost: localhost\r\n"
-                                "Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\nContent-Length: 0\r\n"
-                                "X-Stream-Protocol-Version: portforward.k8s.io\r\n\r\n",
-                                pod),
-                    deadline));
-  const auto head = TRY(net::receive_until(api, "\r\n\r\n", deadline));
-  const auto line = head.substr(0, head.find('\r'));
-  const auto status = line.substr(line.find(' ') + 1);
-  if (status.starts_with("101")) return {};
-  return Error(status.starts_with("403") ? ErrorCode::invalid : ErrorCode::io,
-               "HTTP status " + status);
-}
-
 // Waits for the data stream to open, and returns any initial data from the Pod. The remote end
 // drops data sent before its SYN_REPLY, and may close the data stream before it reports the error.
-Result<std::string> wait_for_connection(int api, base::Time deadline) {
+Result<std::string> wait_for_connection(ApiStream& api, base::Time deadline) {
   bool is_open = false;
   for (;;) {
-    if (is_open && !net::wait_for_socket(api, POLLIN, net::deadline_in(kRefusalDelay)))
+    if (is_open && !api.has_buffered_data() &&
+        !net::wait_for_socket(api.socket(), POLLIN, net::deadline_in(kRefusalDelay)))
       return std::string();
     auto frame = TRY(receive_frame(api, deadline));
     if (frame.kind == kDataStream && !frame.payload.empty()) return std::move(frame.payload);
@@ -127,15 +106,17 @@ Result<std::string> wait_for_connection(int api, base::Time deadline) {
   }
 }
 
-Result<void> relay_frames(int api, int local, const std::string& first_data) {
+Result<void> relay_frames(ApiStream& api, int local, const std::string& first_data) {
   TRY(net::send_all(local, first_data, net::deadline_in(kRelayTimeout)));
   std::array<char, 16 * 1024> buffer{};
   for (;;) {
-    std::array<pollfd, 2> sockets{{{api, POLLIN, 0}, {local, POLLIN, 0}}};
-    if (::poll(sockets.data(), sockets.size(), -1) < 0 && errno != EINTR) return {};
+    std::array<pollfd, 2> sockets{{{api.socket(), POLLIN, 0}, {local, POLLIN, 0}}};
+    if (::poll(sockets.data(), sockets.size(), api.has_buffered_data() ? 0 : -1) < 0 &&
+        errno != EINTR)
+      return {};
     const auto deadline = net::deadline_in(kRelayTimeout);
 
-    if (sockets[0].revents != 0) {
+    if (sockets[0].revents != 0 || api.has_buffered_data()) {
       const auto frame = TRY(receive_frame(api, deadline));
       if (frame.kind == kDataStream) TRY(net::send_all(local, frame.payload, deadline));
       if (frame.ends_data() || frame.kind == kErrorStream) return {};
@@ -145,27 +126,29 @@ Result<void> relay_frames(int api, int local, const std::string& first_data) {
       const auto count = ::recv(local, buffer.data(), buffer.size(), 0);
       if (count <= 0) return {};
       const std::string data(buffer.data(), static_cast<std::size_t>(count));
-      TRY(net::send_all(api, spdy_frame(kDataStream, data), deadline));
+      TRY(api.send_all(spdy_frame(kDataStream, data), deadline));
     }
   }
 }
 
 }  // namespace
 
-Result<base::Descriptor> forward_port(base::Descriptor api, const std::string& pod, int port) {
+Result<base::Descriptor> forward_port(base::Descriptor api,
+                                      const std::string& pod,
+                                      int port,
+                                      Upgrade upgrade) {
   const auto deadline = net::deadline_in(kForwardTimeout);
-  TRY(switch_to_spdy(*api, pod, deadline));
-  TRY(net::send_all(
-      *api, syn_stream(kErrorStream, port) + syn_stream(kDataStream, port), deadline));
-  auto first_data = TRY(wait_for_connection(*api, deadline));
+  auto stream = TRY(ApiStream::open(std::move(api), pod, upgrade, deadline));
+  TRY(stream.send_all(syn_stream(kErrorStream, port) + syn_stream(kDataStream, port), deadline));
+  auto first_data = TRY(wait_for_connection(stream, deadline));
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return Error(ErrorCode::io, "too many open files");
-  std::thread([far = std::move(api),
+  std::thread([far = std::move(stream),
                near = base::Descriptor(ends[0]),
-               data = std::move(first_data)] {
+               data = std::move(first_data)]() mutable {
     // On any failure, the caller sees the socket close.
-    static_cast<void>(relay_frames(*far, *near, data));
+    static_cast<void>(relay_frames(far, *near, data));
   }).detach();
   return base::Descriptor(ends[1]);
 }

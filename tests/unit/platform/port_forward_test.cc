@@ -2,6 +2,7 @@
 #include "platform/kubernetes/port_forward.h"
 
 #include "net/socket.h"
+#include "platform/kubernetes/login_prompts.h"
 
 #include <array>
 #include <string>
@@ -26,12 +27,13 @@ base::Time soon() {
 
 // An API server that has sent all of its response in advance.
 struct ScriptedApi {
-  base::Result<base::Descriptor> forward(const std::string& response) {
+  base::Result<base::Descriptor> forward(const std::string& response,
+                                         platform::Upgrade upgrade = platform::Upgrade::spdy) {
     std::array<int, 2> ends{};
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0);
     api.reset(ends[0]);
     REQUIRE(net::send_all(*api, response, soon()));
-    return platform::forward_port(base::Descriptor(ends[1]), "/pods/nats-0", 4222);
+    return platform::forward_port(base::Descriptor(ends[1]), "/pods/nats-0", 4222, upgrade);
   }
 
   base::Descriptor api;
@@ -59,7 +61,35 @@ TEST_SUITE("platform: port forwarding to a Pod") {
     const auto code = [&](const std::string& response) { return forward(response).error().code; };
     CHECK(code(ended + data_frame(1, "connect: connection refused")) == base::ErrorCode::refused);
     CHECK(code(ended + data_frame(1, "network namespace is closed")) == base::ErrorCode::io);
-    CHECK(code("HTTP/1.1 500 Internal Server Error\r\n\r\n") == base::ErrorCode::io);
-    CHECK(code("HTTP/1.1 403 Forbidden\r\n\r\n") == base::ErrorCode::invalid);
+  }
+
+  TEST_CASE_FIXTURE(ScriptedApi, "only the API server's own refusal is a missing permission") {
+    const auto code = [&](const std::string& response) { return forward(response).error().code; };
+    CHECK(code("HTTP/1.1 500 Internal Server Error\r\n\r\n") == base::ErrorCode::protocol);
+    CHECK(code("HTTP/1.1 403 Forbidden\r\n\r\n") == base::ErrorCode::protocol);
+    CHECK(code("HTTP/1.1 403 Forbidden\r\nContent-Type: application/json\r\n\r\n") ==
+          base::ErrorCode::invalid);
+  }
+
+  TEST_CASE_FIXTURE(ScriptedApi, "a WebSocket carries the same frames, however it splits them") {
+    const auto head_end = kSwitched.find("\r\n\r\n") + 4;
+    const auto frames =
+        kSwitched.substr(head_end) + data_frame(3, std::string(120, 'a')) + data_frame(3, "b\n", 1);
+    const auto rest = frames.substr(5);
+    const auto response = kSwitched.substr(0, head_end) + "\x02\x05" + frames.substr(0, 5) +
+                          "\x89\0"s + "\x80\x7e\0"s + static_cast<char>(rest.size()) + rest;
+    const auto socket = forward(response, platform::Upgrade::websocket);
+    REQUIRE(socket);
+    CHECK(*net::receive_until(**socket, "\n", soon()) == std::string(120, 'a') + "b\n");
+    const auto request = net::receive_until(*api, "\r\n\r\n", soon());
+    REQUIRE(request);
+    CHECK(request->starts_with("GET /pods/nats-0/portforward "));
+    CHECK(net::receive_until(*api, "\x8a\x80", soon()));  // the pong
+  }
+
+  TEST_CASE("the prompt of a credential plugin is told from kubectl's log") {
+    CHECK(platform::lines_of_plugin("E0105 14:02:15.123 7 proxy.go:1] closed\nEnter ABCD-1234\n\n"
+                                    "2027/01/05 14:02:16 http: proxy error\n") ==
+          std::vector<std::string>{"Enter ABCD-1234"});
   }
 }
