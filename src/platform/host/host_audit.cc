@@ -21,10 +21,16 @@ constexpr const char* kCheckAccessScript =
 }  // namespace
 
 Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
-  auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
+  const auto parents = TRY(run_script({"supervisor", std::to_string(id.pid)}));
+  auto found = audit_supervisor(parents, node_);
   if (!findings::with_id(found, kSupervised.id).empty()) return found;
   // Start a dummy process with the server's context, and report the attributes that cannot be set.
   auto running_context = TRY(context_of(id));
+  if (const auto files = parents.values("pid_file");
+      !files.empty() && node_.executor.start.empty()) {
+    const auto own = find_server_file(running_context, {"P", "pid"}, {"pid_file", "pidfile"});
+    findings::append(found, audit_pid_files(files, own, node_));
+  }
   has_capabilities_ =
       running_context.attribute("user") != "0" &&
       running_context.attribute("capabilities").find_first_not_of('0') != std::string::npos;

@@ -98,28 +98,6 @@ std::optional<base::WallTime> parse_stat_time(const std::string& line) {
   return is_whole_second ? *time + std::chrono::seconds(1) : *time;
 }
 
-// Returns the file that the server logs to instead of stderr, or an empty string.
-std::string find_log_file(const plan::Node& node,
-                          const ServerContext& context,
-                          const nats::ReadText& read) {
-  const auto& words = context.arguments;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const auto equals = words[i].find('=');
-    const auto option = words[i].substr(0, equals);
-    if (option != "-l" && option != "-log" && option != "--log") continue;
-    if (equals != std::string::npos) return words[i].substr(equals + 1);
-    if (i + 1 < words.size()) return words[i + 1];
-  }
-  const auto text = node.config.empty() ? Result<std::string>("") : read(node.config);
-  if (!text) return {};
-  const auto config = nats::parse_config(*text, node.config, context.variables(), read);
-  if (!config) return {};
-  for (const auto* key : {"log_file", "logfile"}) {
-    if (const auto* value = config->find(key)) return value->as_text();
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<std::optional<ServerExit>> find_unit_exit(net::Transport& transport,
@@ -596,6 +574,31 @@ Result<ServerExit> HostExecutor::find_exit(const base::ProcessId& id) {
   return exit.value_or(classify_exit({.has_rebooted = has_rebooted}));
 }
 
+std::string HostExecutor::find_server_file(const ServerContext& context,
+                                           const std::vector<std::string>& flags,
+                                           const std::vector<std::string>& keys) {
+  const auto& words = context.arguments;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const auto equals = words[i].find('=');
+    const auto option = words[i].substr(0, equals);
+    const auto is_it = [&](const auto& flag) {
+      return option == "-" + flag || option == "--" + flag;
+    };
+    if (std::ranges::none_of(flags, is_it)) continue;
+    if (equals != std::string::npos) return words[i].substr(equals + 1);
+    if (i + 1 < words.size()) return words[i + 1];
+  }
+  const auto read = [this](const plan::fs::path& file) { return read_file(file); };
+  const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
+  if (!text) return {};
+  const auto config = nats::parse_config(*text, node_.config, context.variables(), read);
+  if (!config) return {};
+  for (const auto& key : keys) {
+    if (const auto* value = config->find(key)) return value->as_text();
+  }
+  return {};
+}
+
 // Only the parent of a process learns its exit status, so the logs are all the evidence there is.
 Result<ServerExit> HostExecutor::find_process_exit(int pid, bool has_rebooted) {
   const auto found = context();
@@ -611,8 +614,7 @@ Result<ServerExit> HostExecutor::find_process_exit(int pid, bool has_rebooted) {
   // natsctl has not recorded the output file of a server that it has not changed.
   if (const auto file = server.output_file(2); file && output.empty())
     output = read_log(file->path);
-  const auto logged = read_log(
-      find_log_file(node_, server, [this](const plan::fs::path& file) { return read_file(file); }));
+  const auto logged = read_log(find_server_file(server, {"l", "log"}, {"log_file", "logfile"}));
 
   auto exit = classify_exit({.has_rebooted = has_rebooted, .log = output + logged});
   // Go prints a trace to stderr for every fatal signal that it can catch.

@@ -118,6 +118,11 @@ class HostExecutor final : public Executor {
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
   base::Result<ServerExit> find_process_exit(int pid, bool has_rebooted);
+  // Returns the file that the server's command line names with one of these flags, or else its config
+  // with one of these keys. Returns an empty string if there is none.
+  std::string find_server_file(const ServerContext& context,
+                               const std::vector<std::string>& flags,
+                               const std::vector<std::string>& keys);
   base::Result<UnitBinary> unit_binary(const std::string& planned_version = {});
   base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();

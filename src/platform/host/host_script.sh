@@ -262,6 +262,13 @@ find_supervisor() {
   done
 }
 
+# PID -> "pid_file FILE" for the files in /run and near its working directory that contain only its PID. Its user searches them.
+find_pid_files() {
+  read_identity "$1" 2>/dev/null || return 0
+  as_user "$identity" env PATH="$PATH" timeout 5 find /run/ "/proc/$1/cwd/" -xdev -maxdepth 2 -name '*.pid' -type f -size -2 \
+    -exec grep -qxF "$1" {} \; -exec readlink -f {} \; 2>/dev/null | sed 's/^/pid_file /'
+}
+
 # PID -> "output STREAM ID FILE" for stdout (1) and stderr (2). ID is DEVICE:INODE, or "-" if it cannot be opened again: a pipe, a
 # terminal, a removed file.
 outputs() {
@@ -982,6 +989,7 @@ verb_forget() {
 verb_supervisor() {
   arg_pid=$1
   find_supervisor "$arg_pid"
+  find_pid_files "$arg_pid"
 }
 
 # PID PROGRAM: also says whether natsctl may run that binary with its own privileges

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/process_audit.h"
 
+#include "base/printable.h"
 #include "base/shell.h"
 #include "platform/audit.h"
 
@@ -33,6 +34,18 @@ const findings::Kind kSupervised(
          "for s6, and `svc -u` for daemontools."});
 
 namespace {
+
+const findings::Kind kStalePidFile(
+    {.id = "stale-pid-file",
+     .severity = findings::Severity::risk,
+     .why = "A watcher of that file would start a second server on the same store.",
+     .explanation =
+         "The script that started the server has written its PID to a file. natsctl starts the "
+         "next "
+         "server itself, so the file would name a process that has exited. A watcher such as Monit "
+         "then starts the old version again and again, and an init script can no longer stop the "
+         "server.\n\nGive the node an `install` and a `start` command, as for a supervisor; see "
+         "`natsctl explain supervised`. If nothing reads the file, delete it or accept the risk."});
 
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
@@ -176,6 +189,19 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
       kRestartLoop.at(node.name,
                       "The server appears to be running in a shell restart loop.",
                       fmt::format("Stop the loop by running `kill -9 {}` on the host.", shell))};
+}
+
+findings::Findings audit_pid_files(const std::vector<std::string>& files,
+                                   const plan::fs::path& own_file,
+                                   const plan::Node& node) {
+  const auto foreign = std::ranges::find_if(
+      files, [&](const plan::fs::path& file) { return file.filename() != own_file.filename(); });
+  if (foreign == files.end()) return {};
+  return {kStalePidFile.at(
+      node.name,
+      fmt::format("{} names the server's process, and natsctl would not update it.",
+                  base::printable_line(*foreign)),
+      "Set executor.install and executor.start, so that your own script starts the server.")};
 }
 
 findings::Findings audit_process(const HostResponse& trial,

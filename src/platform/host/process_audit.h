@@ -33,6 +33,12 @@ findings::Finding directory_not_executable(const plan::Node& node, const std::st
 // host_script.sh.
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node);
 
+// Returns a finding if one of the PID files of a server that natsctl starts itself is not `own_file`,
+// which the server writes at each start.
+findings::Findings audit_pid_files(const std::vector<std::string>& files,
+                                   const plan::fs::path& own_file,
+                                   const plan::Node& node);
+
 // Returns a finding for each process attribute of the running server, such as a resource limit,
 // that a restart would lose. `trial` is the output from testing the start script (start_script())
 // on a dummy process. If the node has a custom start command, all findings are downgraded to notes,

@@ -74,6 +74,14 @@ TEST_SUITE("platform: supervisors") {
     }
   }
 
+  TEST_CASE("a PID file of the start script is a risk, unless that script starts the next server") {
+    const auto* script = "sh -c 'echo $$ >nats.pid; exec ./nats-server' &";
+    CHECK(problems_of_server(script) == support::Ids{"stale-pid-file"});
+    CHECK(problems_of_server(script, {.start = "s"}).empty());
+    CHECK(problems_of_server("echo 1 >other.pid; ./nats-server &").empty());
+    CHECK(platform::audit_pid_files({"/run/nats/nats.pid"}, "nats.pid", {.name = "A"}).empty());
+  }
+
   TEST_CASE("a server from a terminal or a script is not supervised") {
     for (const std::string script :
          {"./nats-server; echo stopped",
