@@ -27,13 +27,20 @@ TenantClient::TenantClient(const std::string& url, const Tenant& tenant) {
 
 Json TenantClient::request(const std::string& subject, const Json& payload) {
   Json response;
-  support::eventually(subject + " succeeds", [&] {
+  std::string last;
+  const auto succeeds = [&] {
     const auto message = connection_->request(
         "$JS.API." + subject, payload.is_null() ? "" : payload.dump(), std::chrono::seconds(3));
-    const auto parsed = Json::parse(message ? message->data : "");
+    last = message ? message->data : message.error().what;
+    const auto parsed = Json::parse(last);
     if (parsed) response = *parsed;
     return parsed && response.find("error") == nullptr;
-  });
+  };
+  try {
+    support::eventually(subject + " succeeds", succeeds);
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error(fmt::format("{}: {}", error.what(), last));
+  }
   return response;
 }
 
@@ -70,6 +77,12 @@ TenantCluster::TenantCluster(const Settings& settings) {
                                 .routes = ports,
                                 .monitored = true,
                                 .cluster_port = ports[servers_.size()]}));
+  }
+  // A server loads a JWT account on first use, and can fail to if two uses coincide. Seen with 2.10.27.
+  if (!settings.is_operator_mode) return;
+  for (const auto& server : servers_) {
+    for (const auto& tenant : tenants_)
+      const TenantClient loads_account(fmt::format("nats://127.0.0.1:{}", server->port()), tenant);
   }
 }
 
