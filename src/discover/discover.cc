@@ -70,6 +70,7 @@ class Discovery {
       }
     }
     std::ranges::stable_sort(servers_, {}, plan_sort_key);
+    vacant_ = vacant_routes(servers_);
   }
 
   DiscoveredPlan take() {
@@ -91,13 +92,26 @@ class Discovery {
   }
 
  private:
+  // A stopped server keeps its position if a route names it, so that its name goes to no other.
+  std::size_t position_of(const DiscoveredServer& server) const {
+    const auto own = route_address(server);
+    const auto comes_first = [&](const plan::Address& route) {
+      return route.host.empty() ? route.port < own.port
+                                : std::tie(route.host, route.port) < std::tie(own.host, own.port);
+    };
+    return result_.plan.nodes.size() +
+           static_cast<std::size_t>(std::ranges::count_if(vacant_, comes_first));
+  }
+
   void add_node(const DiscoveredServer& server) {
     const auto& varz = server.varz;
     const auto index = result_.plan.nodes.size();
     const auto path = fmt::format("nodes[{}]", index);
     plan::Node node{.name = varz.server_name};
     if (varz.server_name.empty() || varz.server_name == varz.server_id) {
-      node.name = name_by_position(index);
+      const auto position = std::max(next_position_, position_of(server));
+      next_position_ = position + 1;
+      node.name = name_by_position(position);
       if (const auto& spec = server.installation.executor;
           platform::traits_of(spec).uses_images && spec.host.empty())
         node.name = platform::service_name({.executor = spec});
@@ -381,6 +395,8 @@ class Discovery {
   const DiscoveryOptions& options_;
   const std::vector<nats::RoutePeer> missing_;
   std::vector<const DiscoveredServer*> servers_;  // the members
+  std::vector<plan::Address> vacant_;             // see vacant_routes()
+  std::size_t next_position_ = 0;                 // the first that no unnamed server has taken
   std::size_t model_ = 0;                         // the member that the temporary node copies
   const DiscoveredServer* running_temp_ = nullptr;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers

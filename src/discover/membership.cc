@@ -5,6 +5,7 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "discover/server_address.h"
+#include "nats/url.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -199,6 +200,35 @@ base::Result<void> check_connected(const std::vector<DiscoveredServer>& servers)
                      fmt::format("the servers do not form a single cluster: {}; specify only the "
                                  "servers of one cluster, or the monitoring URL of one server",
                                  base::first_few(texts, kMaxNames)));
+}
+
+std::vector<plan::Address> vacant_routes(const std::vector<const DiscoveredServer*>& servers) {
+  const auto is_remote_ip = [](const plan::Address& address) {
+    return address.host.find_first_not_of("0123456789.") == std::string::npos &&
+           !address.is_loopback() && !address.is_wildcard();
+  };
+  const auto may_lead_to = [&](const plan::Address& route, const DiscoveredServer* server) {
+    // A container may publish its route port under another number.
+    const auto own = route_address(*server);
+    if (!own || !server->installation.published.empty()) return true;
+    return route.port == own.port && (!is_remote_ip(route) || !is_remote_ip(own) ||
+                                      route.host == own.host || route.host == server->peer_address);
+  };
+
+  std::vector<plan::Address> vacant;
+  for (const auto* server : servers) {
+    for (const auto& text : server->varz.cluster.urls) {
+      const auto url = nats::Url::parse("nats://" + text);
+      if (!url) continue;
+      plan::Address route{url->host, url->port};
+      if (std::ranges::any_of(servers, [&](auto* other) { return may_lead_to(route, other); }))
+        continue;
+      // All other ways to write the host of a server are equivalent.
+      if (!is_remote_ip(route)) route.host.clear();
+      if (!base::contains(vacant, route)) vacant.push_back(route);
+    }
+  }
+  return vacant;
 }
 
 }  // namespace discover

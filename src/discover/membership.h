@@ -17,6 +17,10 @@ void set_peer_addresses(std::vector<DiscoveredServer>& servers);
 // Returns the route peers reported by `servers` that are not themselves in that list.
 std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& servers);
 
+// Returns the configured routes that certainly lead to none of `servers`, as when a server has stopped.
+// A route with a host name counts only if no server has its port.
+std::vector<plan::Address> vacant_routes(const std::vector<const DiscoveredServer*>& servers);
+
 // Returns the OS users (Installation::user) that are trusted to run the cluster. natsctl only sends
 // credentials to their processes. A process can lie about itself, so trust is based solely on
 // information from the kernel and the operator. The trusted users are:

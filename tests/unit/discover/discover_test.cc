@@ -159,6 +159,35 @@ TEST_SUITE("discover: discover") {
     CHECK(found.plan.cluster == "");
   }
 
+  TEST_CASE("unnamed servers keep their names while a server that a route names is stopped") {
+    std::vector<discover::DiscoveredServer> servers;
+    for (int i = 0; i < 3; ++i) {
+      auto& one = servers.emplace_back(server("ID-" + std::to_string(i), 1000 * i));
+      one.varz.server_name = one.varz.server_id;
+    }
+    SUBCASE("on one host, with a seed") {
+      servers[1].varz.cluster.urls = {"localhost:6222"};
+      servers[2].varz.cluster.urls = {"127.0.0.1:6222"};
+    }
+    SUBCASE("on three hosts") {
+      int host = 0;
+      for (auto& one : servers) {
+        one.varz.host = one.varz.cluster.addr = "10.0.0." + std::to_string(++host);
+        one.varz.cluster.cluster_port = 6222;
+        one.varz.cluster.urls = {"10.0.0.1:6222", "10.0.0.2:6222", "nats.example:6222"};
+      }
+    }
+    const auto names = [&] {
+      std::string text;
+      for (const auto& node : discover::discover(servers, to()).plan.nodes)
+        text += node.name;
+      return text;
+    };
+    CHECK(names() == "ABC");
+    servers.erase(servers.begin());
+    CHECK(names() == "BC");
+  }
+
   TEST_CASE("an unlisted member is noted, and one listed twice appears once") {
     auto a = server("a", 0);
     a.routez.emplace().peers = {{.remote_id = "ID-b", .remote_name = "b", .ip = "10.0.0.2"}};
