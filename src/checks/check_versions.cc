@@ -27,7 +27,7 @@ base::Result<std::string> test_with_running_binary(const Input& input, const pla
                         std::chrono::seconds(10)};
   command.as_server = true;
   const auto outcome = TRY(input.executors.at(node.name)->run(command));
-  return outcome.ok() ? std::string() : config::explain_config_error(outcome.output);
+  return config::rejection_in(outcome);
 }
 
 // Tests each config with the running binary, and adds the results to `facts`. Returns a note for

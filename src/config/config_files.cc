@@ -53,11 +53,6 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
   return result.status == kCannotExecuteStatus ? base::CommandResult() : result;
 }
 
-std::string rejection_reason(const base::CommandResult& failed_test) {
-  const auto reason = explain_config_error(failed_test.output);
-  return reason.empty() ? "exit status " + std::to_string(failed_test.status) : reason;
-}
-
 base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
   if (server.host) return *server.host;
   return server.executor.facts();
@@ -84,11 +79,9 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::fs::path& binary) {
   if (node.config.empty()) return std::string();
   const auto outcome = TRY(test_config(executor, node, binary));
-  if (outcome.ok()) {
+  if (outcome.ok())
     platform::cache_response(node.executor, digest_cache_key(node), digest_in(outcome.output));
-    return std::string();
-  }
-  return rejection_reason(outcome);
+  return rejection_in(outcome);
 }
 
 // New config files cannot be tested unchanged in a temporary directory, because they use absolute
@@ -117,10 +110,8 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   command.argv.back() = directory + "test.conf";
   files[command.argv.back()] = trial.text();
   const auto outcome = TRY(executor.run_with_files(command, files));
-  if (outcome.ok()) return std::string();
-
   auto reason = std::regex_replace(
-      rejection_reason(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
+      rejection_in(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
   for (const auto& [moved, path] : originals)
     reason = base::replace_all(reason, moved, path);
   return reason;

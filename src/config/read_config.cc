@@ -14,6 +14,7 @@
 #include "platform/platform.h"
 
 #include <mutex>
+#include <regex>
 
 namespace config {
 
@@ -316,6 +317,23 @@ std::string explain_config_error(std::string_view error) {
     return text +
            "; set it in the server's environment or, if the $ is literal, put the value in quotes";
   return text;
+}
+
+// Source: nats-server server/errors.go (configWarningErr), and each use of `warnings` in server/opts.go.
+std::string rejection_in(const base::CommandResult& test) {
+  static const std::regex warning(
+      R"((:\d+:\d+: (invalid use of field "|Cluster 'ping_interval' will reset to |)"
+      R"(Trace destination sampling ignored |proxy configuration will (be ignored|only be used))|)"
+      R"(: config has no values or is empty$))");
+  constexpr std::size_t kMaxSearched = 4096;  // std::regex recurses for each character
+  if (test.ok()) return {};
+  auto lines = base::split(base::trim(test.output), '\n');
+  const auto warnings = std::erase_if(lines, [](const std::string& line) {
+    return std::regex_search(line.substr(0, kMaxSearched), warning);
+  });
+  auto reason = explain_config_error(base::join(lines, "\n"));
+  if (!reason.empty() || (warnings > 0 && test.status == 1)) return reason;
+  return "exit status " + std::to_string(test.status);
 }
 
 ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/process.h"
 #include "base/result.h"
 #include "config/server_config.h"
 #include "plan/plan.h"
@@ -52,5 +53,9 @@ plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path)
 
 // Redacts secrets from a config error, and appends a hint for common mistakes with variables.
 std::string explain_config_error(std::string_view error);
+
+// Returns why `nats-server -t` has rejected a config, or an empty string if the server would start with
+// it. The test also fails for warnings, which a starting server only prints.
+std::string rejection_in(const base::CommandResult& test);
 
 }  // namespace config

@@ -70,8 +70,7 @@ Result<std::vector<std::string>> find_errors(const fs::path& binary,
                                               "-c",
                                               kConfigFile}}));
   std::vector<std::string> errors;
-  if (result.ok()) return errors;
-  for (const auto& line : base::split(config::explain_config_error(result.output), '\n')) {
+  for (const auto& line : base::split(config::rejection_in(result), '\n')) {
     const auto file = line.find(kConfigFile + std::string(":"));
     const auto end = file == std::string::npos ? file : line.find(": ", file);
     if (end == std::string::npos && !line.empty()) errors.push_back(line);
@@ -79,7 +78,6 @@ Result<std::vector<std::string>> find_errors(const fs::path& binary,
     const auto number = base::parse_int(base::split(line.substr(file, end + 1 - file), ':').at(1));
     errors.push_back(positions[number ? *number : 0] + line.substr(end + 2));
   }
-  if (errors.empty()) errors.push_back(fmt::format("exit status {}", result.status));
   return errors;
 }
 
