@@ -115,15 +115,18 @@ bool may_use_plain_http(const DownloadOptions& options) {
 }
 
 // Returns the base URL of the releases, without a final slash.
-// Returns the versions of all words like v2.14.7.
+// Returns the versions of all words like v2.14.7. In git's list of references, only tags count: a
+// branch such as release/v2.14.8 exists weeks before its release.
 std::vector<nats::Version> tags_in(const std::string& text) {
+  const bool lists_references = text.find(" refs/") != std::string::npos;
   const auto is_in_word = [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '+';
   };
   std::set<nats::Version> versions;
   for (auto at = text.begin(); at != text.end();) {
     const auto end = std::find_if_not(at, text.end(), is_in_word);
-    if (*at == 'v') {
+    const std::string_view before(text.begin(), at);
+    if (*at == 'v' && (!lists_references || before.ends_with(" refs/tags/"))) {
       const auto version = nats::Version::parse(std::string(at, end));
       if (version && version->suffix.empty()) versions.insert(*version);
     }

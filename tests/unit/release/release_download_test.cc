@@ -7,6 +7,7 @@
 #include "base/wait.h"
 #include "tests/support/eventually.h"
 #include "tests/support/release_server.h"
+#include "tests/support/scripted_server.h"
 
 #include <doctest/doctest.h>
 #include <httplib.h>
@@ -204,6 +205,20 @@ TEST_SUITE("release: release downloads") {
       stop.request_stop();
       const base::WaitScope scope({.stop = stop.get_token()});
       CHECK(downloads.refused("2.14.7", own).code == ErrorCode::canceled);
+    }
+  }
+
+  TEST_CASE("a release branch in git's list of references is no release") {
+    support::ScriptedServer git;
+    git.respond({200},
+                "001e# service=git-upload-pack\n0000"
+                "0047d8f1 refs/heads/release/v2.14.6\n003fd8f1 refs/heads/v2.15.0\n"
+                "003fd8f1 refs/tags/v2.14.5\n0042d8f1 refs/tags/v2.14.5^{}\n"
+                "0044d8f1 refs/tags/v2.14.6-RC.1\n0000");
+    for (const auto* name : {"2.14", "latest"}) {
+      const auto version = release::resolve_version(name, {.mirror = git.url()});
+      REQUIRE(version);
+      CHECK(*version == "2.14.5");
     }
   }
 
