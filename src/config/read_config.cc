@@ -261,6 +261,10 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
 
   const auto arguments = TRY(process.arguments());
   ServerConfig config(std::move(tree), arguments);
+  if (config.has_temporary_store()) {
+    if (const auto directory = process.variable("TMPDIR").value_or(""); !directory.empty())
+      config.set_temporary_directory(process.absolute(directory));
+  }
   ConfigEditor editor(config);
   editor.replace_paths([&](const std::string& path) { return process.absolute(path).string(); });
   // Inline the operator JWT, since its path may differ between servers.

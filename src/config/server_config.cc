@@ -347,11 +347,22 @@ std::optional<AuthSettings> ServerConfig::leaf_node_auth() const {
   return result.accounts.empty() ? client_auth() : result;
 }
 
+bool ServerConfig::has_temporary_store() const {
+  return jetstream().enabled && !has_key(tree_, "store_dir") &&
+         !has_key(value_at(tree_, "jetstream"), "store_dir");
+}
+
+// Source: nats-server server/jetstream.go, dynJetStreamConfig
+void ServerConfig::set_temporary_directory(const std::filesystem::path& directory) {
+  const auto store = (directory / "nats").lexically_normal();
+  default_store_ = store / "jetstream" == kDefaultStore ? kDefaultStore : store.string();
+}
+
 JetStreamOptions ServerConfig::jetstream() const {
   if (!has_key(tree_, "jetstream")) return {};
   const auto& block = value_at(tree_, "jetstream");
   const std::filesystem::path store =
-      text_at(block, "store_dir", text_at(tree_, "store_dir", kDefaultStore));
+      text_at(block, "store_dir", text_at(tree_, "store_dir", default_store_));
   return {.enabled = enables_jetstream(tree_),
           .key = text_at(block, "key"),
           .previous_key = text_at(block, "prev_key"),

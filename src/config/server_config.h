@@ -198,6 +198,11 @@ class ServerConfig {
 
   // ---- JetStream
 
+  // Returns whether JetStream is enabled without a store_dir. The server then keeps its store below
+  // its $TMPDIR, which set_temporary_directory() provides.
+  bool has_temporary_store() const;
+  void set_temporary_directory(const std::filesystem::path& directory);
+
   JetStreamOptions jetstream() const;
 
   // Returns the JetStream-enabled accounts and their limits ("$G" if the config defines no
@@ -213,6 +218,7 @@ class ServerConfig {
   std::map<std::filesystem::path, std::string> new_files_;
   std::shared_ptr<const ServerConfig> replaced_;
   std::map<std::string, bool> supplied_files_;
+  std::string default_store_ = kDefaultStore;
 };
 
 // Returns whether a password or token from a config is a bcrypt hash, such as "$2a$11$…".

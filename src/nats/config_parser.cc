@@ -58,9 +58,12 @@ class Parser {
 
     ConfigLexer::Key key = TRY(lexer_.key(where));
     if (key.is_include) return include(map);
+    lexer_.skip_space();
+    // A file may end with a surplus brace. Source: nats-server conf/parse.go
+    if (where == ConfigLexer::In::top && key.text == "}" && lexer_.peek() == ConfigLexer::kEnd)
+      return {};
     keys_.push_back(std::move(key));
 
-    lexer_.skip_space();
     const bool separated = lexer_.peek() == '=' || lexer_.peek() == ':';
     if (separated) lexer_.next();
     if (where == ConfigLexer::In::top) {
@@ -193,7 +196,8 @@ class Parser {
 
   base::Result<void> include(ConfigValue& into) {
     const std::string name = TRY(lexer_.include_path());
-    const fs::path path = directory_ / fs::path(name).relative_path();
+    // Like Go's filepath.Join, this removes ".." without following symlinks.
+    const fs::path path = (directory_ / fs::path(name).relative_path()).lexically_normal();
     const auto wrap = [&](const std::string& reason) {
       return base::Error(base::ErrorCode::invalid,
                          "error parsing include file '" + name + "', " + reason);
