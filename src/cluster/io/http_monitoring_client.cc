@@ -2,6 +2,7 @@
 #include "cluster/io/http_monitoring_client.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "net/dialer.h"
 #include "plan/nats_context.h"
 #include "platform/platform.h"
@@ -44,7 +45,7 @@ std::string make_query(MonitoringEndpoint endpoint, const Json& options) {
                       : value.kind() == Json::Kind::boolean ? (value.boolean() ? "1" : "0")
                       : value.is_text()                     ? value.text()
                                                             : value.dump();
-    query += fmt::format("{}{}={}", query.empty() ? '?' : '&', name, text);
+    query += fmt::format("{}{}={}", query.empty() ? '?' : '&', name, base::url_encode(text, "$"));
   }
   return query;
 }
@@ -125,9 +126,10 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
                                            base::nanoseconds timeout) {
   const std::string path = base_path_ + "/" + endpoint_name(endpoint);
   const net::HttpRequest get{
-      .path = path + make_query(endpoint, options),
+      .path = base::url_encode(path, "/%") + make_query(endpoint, options),
       .timeout = timeout,
-      .max_response_bytes = endpoint == MonitoringEndpoint::jsz ? kMaxJszBytes : kMaxResponseBytes};
+      .max_response_bytes = endpoint == MonitoringEndpoint::jsz ? kMaxJszBytes : kMaxResponseBytes,
+      .is_path_encoded = true};
   const auto response = send(get);
   if (response.failure != Failure::none) return make_error(response, get);
   if (endpoint == MonitoringEndpoint::healthz) return parse_health(response);
