@@ -64,7 +64,11 @@ Result<std::string> read_secret_text(const plan::Secret& secret) {
 
 Result<std::string> read_secret(const plan::Secret& secret) {
   const auto text = TRY(read_secret_text(secret));
-  return std::string(base::trim(base::split(text, '\n').front()));
+  auto line = base::split(text, '\n').front();
+  // Only an editor or a command adds blanks by accident.
+  if (secret.variable.empty() && secret.field.empty()) return std::string(base::trim(line));
+  if (line.ends_with('\r')) line.pop_back();
+  return line;
 }
 
 Result<bool> refresh_rejected_secrets(const plan::Auth& auth) {

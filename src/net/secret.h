@@ -11,7 +11,7 @@
 // (secret_command.h). Thread-safe.
 namespace net {
 
-// Reads a secret and returns its first line. Error messages identify the file, variable or command
+// Reads a secret and returns its first line, trimmed if it is from a file or a command. Error messages identify the file, variable or command
 // that supplies the secret, but never contain its value.
 base::Result<std::string> read_secret(const plan::Secret& secret);
 
