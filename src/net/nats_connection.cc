@@ -195,6 +195,7 @@ class LibnatsConnection final : public NatsConnection {
                                                   std::string_view data,
                                                   std::size_t max_responses,
                                                   base::nanoseconds timeout) override;
+  std::string new_inbox() const override;
   std::string server() const override;
   std::string server_id() const override;
   void drain(base::nanoseconds timeout) override;
@@ -220,7 +221,8 @@ struct LibnatsConnection::State {
 
   natsConnection* connection = nullptr;
   ConnectionEvents events;
-  std::string seed;  // nkey seed
+  std::string seed;          // nkey seed
+  std::string inbox_prefix;  // empty for the default
 
   std::mutex mutex;
   std::condition_variable_any changed;
@@ -371,6 +373,8 @@ Result<std::unique_ptr<NatsConnection>> open_libnats(const ConnectSettings& sett
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
   auto state = std::make_unique<State>();
   state->events = settings.events;
+  if (!settings.auth.context.empty())
+    state->inbox_prefix = TRY(plan::read_nats_context(settings.auth.context)).inbox_prefix;
 
   // Try the handshake order that worked last. Servers in a cluster usually use the same one, so
   // only the first connection times out waiting for INFO.
@@ -572,8 +576,13 @@ void LibnatsConnection::close() {
   natsConnection_Close(state_->connection);
 }
 
-std::string new_inbox() {
+std::string NatsConnection::new_inbox() const {
   return "_INBOX." + random_token();
+}
+
+std::string LibnatsConnection::new_inbox() const {
+  const auto& prefix = state_->inbox_prefix;
+  return prefix.empty() ? NatsConnection::new_inbox() : prefix + "." + random_token();
 }
 
 std::string client_url(const plan::Address& address) {

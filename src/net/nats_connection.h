@@ -96,6 +96,10 @@ class NatsConnection {
                                                           std::size_t max_responses,
                                                           base::nanoseconds timeout) = 0;
 
+  // Returns a reply subject that other clients cannot guess, below the inbox prefix of the nats CLI
+  // context if it has one. request() uses the same kind of subject.
+  virtual std::string new_inbox() const;
+
   // URL of the connected server, without a password; empty while disconnected.
   virtual std::string server() const = 0;
 
@@ -106,9 +110,6 @@ class NatsConnection {
   virtual void drain(base::nanoseconds timeout) = 0;
   virtual void close() = 0;
 };
-
-// Returns a reply subject that other clients cannot guess. request() uses the same kind of subject.
-std::string new_inbox();
 
 // Returns the NATS URL for `address`, such as "nats://127.0.0.1:4222".
 std::string client_url(const plan::Address& address);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/secret.h"
 
+#include "base/base64.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -28,7 +29,15 @@ Result<std::string> read_json_field(const plan::Secret& secret) {
         ErrorCode::not_found,
         fmt::format("{} does not contain the field `{}`", secret.file.string(), secret.field));
   }
-  return (*json)[secret.field].text();
+  auto value = (*json)[secret.field].text();
+  // Source: github.com/nats-io/jsm.go natscontext/resolver_data.go
+  if (!base::lower(value).starts_with("data:")) return value;
+  const auto comma = value.find(',');
+  auto decoded = base::from_base64(value.substr(comma + 1));
+  if (decoded && base::lower(value.substr(0, comma)).ends_with(";base64")) return decoded;
+  return Error(
+      ErrorCode::invalid,
+      fmt::format("{}: `{}` is not a data: URI in base64", secret.file.string(), secret.field));
 }
 
 // Returns the one instance of this process for the command.

@@ -3,10 +3,12 @@
 
 #include "base/files.h"
 #include "base/json.h"
+#include "base/shell.h"
 #include "base/text.h"
 
 #include <algorithm>
 #include <array>
+#include <regex>
 #include <system_error>
 
 #include <fmt/format.h>
@@ -20,7 +22,10 @@ using base::ErrorCode;
 using base::Result;
 
 // Context fields that change how to connect and that natsctl does not support.
-constexpr std::array<const char*, 3> kUnsupportedFields = {"nsc", "socks_proxy", "user_jwt"};
+constexpr auto kUnsupportedFields = std::to_array<std::pair<const char*, const char*>>(
+    {{"nsc", "use creds, nkey or user instead"},
+     {"socks_proxy", "use --ssh, which tunnels the connections"},
+     {"windows_cert_store", "use cert and key instead"}});
 
 std::string home_directory(const Environment& environment) {
   return environment("HOME").value_or("");
@@ -43,20 +48,98 @@ std::vector<std::string> context_names(const fs::path& directory) {
   return names;
 }
 
-// Reads a path and expands "~" and "$HOME". A relative path starts at the working directory, as in
-// the nats CLI.
-fs::path read_path_field(const base::Json& json, const char* key, const Environment& environment) {
-  auto text = json[key].text();
-  const auto home = home_directory(environment);
-  for (const std::string start : {"~/", "$HOME/", "${HOME}/"}) {
-    if (text.starts_with(start)) text = home + "/" + text.substr(start.size());
-  }
-  return text.empty() ? fs::path() : fs::absolute(text);
+// Expands "~", $NAME and ${NAME}. A relative path starts at the working directory, as in the nats CLI.
+fs::path expand_path(const std::string& text, const Environment& environment) {
+  static const std::regex variable(R"(\$(?:(\w+)|\{(\w+)\}))");
+  std::string path;
+  auto rest = text.begin();
+  for (std::smatch match; std::regex_search(rest, text.end(), match, variable);
+       rest = match.suffix().first)
+    path += match.prefix().str() + environment(match.str(1) + match.str(2)).value_or("");
+  path.append(rest, text.end());
+  if (path.starts_with('~')) path.replace(0, 1, home_directory(environment));
+  return path.empty() ? fs::path() : fs::absolute(path);
 }
 
-Secret read_secret_field(const base::Json& json, const char* key, const fs::path& file) {
-  if (json[key].text().empty()) return {};
-  return {.file = file, .field = key};
+// Returns what follows `scheme`, such as "env://", or nullopt if the value has another scheme or none.
+std::optional<std::string> after_scheme(const std::string& value, std::string_view scheme) {
+  if (!base::equals_ignoring_case(value.substr(0, scheme.size()), scheme)) return std::nullopt;
+  return value.substr(scheme.size());
+}
+
+// The fields of one context file.
+class ContextFields {
+ public:
+  ContextFields(base::Json json, fs::path file, const Environment& environment)
+      : json_(std::move(json)), file_(std::move(file)), environment_(environment) {}
+
+  std::string text(std::string_view name) const { return json_[key_of(name)].text(); }
+
+  Error unsupported(std::string_view what, std::string_view remedy) const {
+    return {ErrorCode::invalid,
+            fmt::format("{}: {} is not supported; {}", file_.string(), what, remedy)};
+  }
+
+  Result<fs::path> path(std::string_view name) const {
+    const auto value = text(name);
+    for (const auto* scheme : {"env://", "data:", "op://", "nsc://"}) {
+      if (after_scheme(value, scheme))
+        return unsupported(fmt::format("`{}` with {}", name, scheme), "name a file instead");
+    }
+    return expand_path(after_scheme(value, "file://").value_or(value), environment_);
+  }
+
+  // What a value without a scheme is.
+  enum class Bare { secret, path };
+
+  Result<Secret> secret(std::string_view name, Bare bare) const {
+    const auto value = text(name);
+    if (value.empty()) return Secret();
+    if (auto variable = after_scheme(value, "env://"))
+      return Secret{.variable = *std::move(variable)};
+    if (const auto item = after_scheme(value, "op://"))
+      return Secret{.command = "op read " + base::shell_word("op://" + *item)};
+    if (after_scheme(value, "nsc://") || after_scheme(value, "file://") ||
+        (bare == Bare::path && !after_scheme(value, "data:"))) {
+      auto file = TRY(path(name));
+      return Secret{.file = std::move(file)};
+    }
+    return Secret{.file = file_, .field = key_of(name)};
+  }
+
+ private:
+  // Go's JSON reader ignores the case of keys, and the last one wins.
+  std::string key_of(std::string_view name) const {
+    std::string found(name);
+    for (const auto& [key, value] : json_.fields()) {
+      if (base::equals_ignoring_case(key, name)) found = key;
+    }
+    return found;
+  }
+
+  base::Json json_;
+  fs::path file_;
+  const Environment& environment_;
+};
+
+// The nats CLI uses the NKey or the JWT only if there is no user and no credentials file, and a
+// certificate only with its key.
+Result<Auth> read_auth(const ContextFields& fields) {
+  using Bare = ContextFields::Bare;
+  Auth auth{.user = fields.text("user")};
+  auth.password = TRY(fields.secret("password", Bare::secret));
+  auth.token = TRY(fields.secret("token", Bare::secret));
+  auth.creds = TRY(fields.path("creds"));
+  if (auth.user.empty() && auth.creds.empty()) {
+    auth.nkey = TRY(fields.secret("nkey", Bare::path));
+    if (auth.nkey.empty() && !fields.text("user_jwt").empty())
+      return fields.unsupported("`user_jwt`", "use creds, nkey or user instead");
+  }
+  auth.ca = TRY(fields.path("ca"));
+  if (fields.text("cert").empty() || fields.text("key").empty()) return auth;
+  auth.cert = TRY(fields.path("cert"));
+  auth.key = TRY(fields.path("key"));
+  return auth;
 }
 
 template <class T>
@@ -83,28 +166,18 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
   const auto text = TRY(base::read_file(file));
   auto json = base::Json::parse(text);
   if (!json) return std::move(json).error().in(file.string());
-  for (const auto* key : kUnsupportedFields) {
-    const auto& value = (*json)[key];
-    if (value.text().empty() && !value.boolean()) continue;
-    return Error(
-        ErrorCode::invalid,
-        fmt::format(
-            "{}: `{}` is not supported; use creds, nkey or user instead", file.string(), key));
+  const ContextFields fields(*std::move(json), file, environment);
+  for (const auto& [name_of_field, remedy] : kUnsupportedFields) {
+    if (!fields.text(name_of_field).empty())
+      return fields.unsupported(fmt::format("`{}`", name_of_field), remedy);
   }
 
   NatsContext context;
-  const auto url = (*json)["url"].text();
-  for (const auto& piece : base::split(url, ',')) {
+  for (const auto& piece : base::split(fields.text("url"), ',')) {
     if (!base::trim(piece).empty()) context.urls.emplace_back(base::trim(piece));
   }
-  context.auth = {.user = (*json)["user"].text(),
-                  .password = read_secret_field(*json, "password", file),
-                  .token = read_secret_field(*json, "token", file),
-                  .nkey = {.file = read_path_field(*json, "nkey", environment)},
-                  .creds = read_path_field(*json, "creds", environment),
-                  .ca = read_path_field(*json, "ca", environment),
-                  .cert = read_path_field(*json, "cert", environment),
-                  .key = read_path_field(*json, "key", environment)};
+  context.auth = TRY(read_auth(fields));
+  context.inbox_prefix = fields.text("inbox_prefix");
   return context;
 }
 

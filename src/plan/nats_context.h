@@ -13,15 +13,17 @@
 //
 //   { "description": "", "url": "nats://a.example.net:4222", "creds": "/home/ann/ann.creds" }
 //
-// Supports url, user, password, token, creds, nkey, cert, key and ca. Passwords and tokens are
-// read from the file only when a client connects. Unsupported fields (nsc, socks_proxy, user_jwt)
-// are reported as errors. tls_first has no effect, because natsctl detects it.
+// Supports url, user, password, token, creds, nkey, cert, key, ca and inbox_prefix. A password, token
+// or NKey may be a reference with env://, file://, op:// or data:, and is read only when a client
+// connects. A field that natsctl cannot honor is an error. tls_first has no effect, because natsctl
+// detects it. Neither have the jetstream_ fields: natsctl manages the servers that it connects to.
 // Source: github.com/nats-io/jsm.go natscontext/context.go
 namespace plan {
 
 struct NatsContext {
   std::vector<std::string> urls;
   Auth auth;
+  std::string inbox_prefix;  // empty for the default
 };
 
 // Reads the named context. If it does not exist, fails with ErrorCode::not_found and a message that

@@ -266,7 +266,7 @@ Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
                                     const std::function<Result<void>(std::string_view)>& write,
                                     base::nanoseconds timeout) {
   const auto connection = TRY(connection_to(stream.account));
-  const auto inbox = net::new_inbox();
+  const auto inbox = connection->new_inbox();
   const auto chunks = std::make_shared<ChunkQueue>();
   TRY(connection->subscribe(
       inbox, "", [chunks](const net::Message& chunk) { chunks->push(chunk); }));

@@ -26,7 +26,15 @@ struct RealServer {
     return connection ? "" : connection.error().what;
   }
 
+  // Uses a nats CLI context with these fields.
+  void use_context(const std::string& fields) {
+    REQUIRE(base::create_directory(server.dir() / "nats/context"));
+    server.dir().file("nats/context/prod.json", "{" + fields + "}");
+    settings.auth = {.context = "prod"};
+  }
+
   support::ServerProcess server;
+  support::ScopedVariable config_home{"XDG_CONFIG_HOME", server.dir().path().string()};
   net::ConnectSettings settings = {};
 };
 
@@ -46,6 +54,48 @@ TEST_SUITE("net: NATS connections") {
       RealServer by_token(fmt::format("authorization {{ token: '{}' }}", text));
       by_token.settings.auth = {.token = {.variable = "NATSCTL_TEST_SECRET"}};
       CHECK(by_token.find_error() == std::string());
+    }
+  }
+
+  TEST_CASE("a user who may subscribe only below the context's inbox prefix gets responses") {
+    RealServer real(R"(system_account: SYS
+        accounts { SYS { users: [{ user: ops, password: p, permissions { subscribe: "_OPS.>" } }] } })");
+    real.use_context(R"("user": "ops", "password": "p", "inbox_prefix": "_OPS")");
+    const auto connection = net::NatsConnection::open(real.settings);
+    REQUIRE(connection);
+    CHECK((*connection)->request("$SYS.REQ.SERVER.PING", "", 10s));
+  }
+
+  TEST_CASE("a context's password may be in a variable, a file, a data URI or 1Password") {
+    RealServer real("authorization { user: app, password: sesame }");
+    const auto& dir = real.server.dir();
+    dir.file("password", "sesame\n");
+    REQUIRE(base::write_file(dir / "op",
+                             "#!/bin/sh\n[ \"$1 $2\" = 'read op://a b/c' ] && echo sesame\n",
+                             base::FileMode::executable));
+    const support::ScopedVariable path("PATH", dir.path().string());
+    const support::ScopedVariable variable("NATSCTL_TEST_SECRET", "sesame");
+    for (const std::string value : {"sesame",
+                                    "env://NATSCTL_TEST_SECRET",
+                                    "file://${XDG_CONFIG_HOME}/password",
+                                    "FILE://$XDG_CONFIG_HOME/password",
+                                    "data:;base64,c2VzYW1l",
+                                    "op://a b/c"}) {
+      CAPTURE(value);
+      real.use_context(fmt::format(R"("User": "app", "Password": "{}", "nkey": "/unused")", value));
+      CHECK(real.find_error() == std::string());
+    }
+  }
+
+  TEST_CASE("a field of a context that natsctl cannot honor is an error that names it") {
+    RealServer real("");
+    for (const std::string name :
+         {"nsc", "socks_proxy", "user_jwt", "windows_cert_store", "creds"}) {
+      real.use_context(fmt::format(R"("{}": "data:;base64,c2VzYW1l")", name));
+      const auto error = real.find_error();
+      CAPTURE(error);
+      CHECK(error.find("`" + name + "`") != std::string::npos);
+      CHECK(error.find("c2VzYW1l") == std::string::npos);
     }
   }
 }
