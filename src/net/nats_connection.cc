@@ -6,6 +6,7 @@
 #include "base/injected.h"
 #include "base/lease_check.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "nats/nkey.h"
@@ -446,6 +447,12 @@ Result<void> LibnatsConnection::publish(const std::string& subject,
                                         std::string_view data,
                                         const std::string& reply,
                                         const Headers& headers) {
+  // libnats sends a subject as it is, so the server would take the rest for a reply subject or a command.
+  if ((subject + reply).find_first_of(" \t\r\n") != std::string::npos) {
+    return Error(ErrorCode::invalid,
+                 fmt::format("publish to '{}': a subject cannot contain whitespace",
+                             base::printable_line(subject)));
+  }
   natsMsg* message = nullptr;
   auto status = natsMsg_Create(&message,
                                subject.c_str(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/nats_connection_error.h"
 
+#include "base/printable.h"
 #include "plan/nats_context.h"
 
 #include <fmt/core.h>
@@ -72,6 +73,8 @@ Error connect_error(int status, const plan::Auth& auth, const std::string& serve
                    "TLS is not enabled for clients; remove `ca` and `cert` (--tlsca, --tlscert)");
     case NATS_NO_SERVER:
       return error(ErrorCode::io, "cannot connect; start the server, or check its address");
+    case NATS_ERR:  // any other -ERR, such as "maximum connections exceeded"
+      return error(ErrorCode::io, "cannot connect: " + base::printable_line(last_libnats_error()));
     default:
       return error(status == NATS_TIMEOUT ? ErrorCode::timeout : ErrorCode::io,
                    natsStatus_GetText(static_cast<natsStatus>(status)));

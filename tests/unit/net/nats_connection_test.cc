@@ -3,6 +3,9 @@
 
 #include "base/files.h"
 #include "base/text.h"
+#include "net/login_backoff.h"
+#include "net/nats_connection_error.h"
+#include "tests/support/ports.h"
 #include "tests/support/scripted_server.h"
 #include "tests/support/server_process.h"
 
@@ -55,6 +58,34 @@ TEST_SUITE("net: NATS connections") {
       by_token.settings.auth = {.token = {.variable = "NATSCTL_TEST_SECRET"}};
       CHECK(by_token.find_error() == std::string());
     }
+  }
+
+  TEST_CASE("a server that is down does not hide that another rejects the credentials") {
+    RealServer real("authorization { user: app, password: sesame }");
+    real.settings.auth.user = "app";
+    real.settings.servers.push_back(fmt::format("nats://127.0.0.1:{}", support::free_port()));
+    for (int attempt = 0; attempt < 20; ++attempt) {  // libnats shuffles the servers
+      net::login_backoff().reset();
+      CHECK(net::is_login_rejected({base::ErrorCode::refused, real.find_error()}));
+    }
+  }
+
+  TEST_CASE("a server's reason for refusing a connection is reported") {
+    const RealServer real("max_connections: 1");
+    const auto first = net::NatsConnection::open(real.settings);
+    REQUIRE(first);
+    const auto error = real.find_error();
+    CHECK_MESSAGE(error.find("maximum connections exceeded") != std::string::npos, error);
+  }
+
+  TEST_CASE("a subject with whitespace is not sent") {
+    const RealServer real("");
+    const auto connection = net::NatsConnection::open(real.settings);
+    REQUIRE(connection);
+    CHECK_FALSE((*connection)->publish("a b", "x"));
+    CHECK_FALSE((*connection)->publish("a 0\r\n\r\nPUB b", "x"));
+    CHECK((*connection)->publish("a.b", "x"));
+    CHECK((*connection)->flush(10s));
   }
 
   TEST_CASE("a user who may subscribe only below the context's inbox prefix gets responses") {
