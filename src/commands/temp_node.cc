@@ -62,7 +62,20 @@ int check_config(const Session& session, bool is_access_only) {
   return config ? run::kSuccess : print_verdict(session.settings, found, plan.policy.accept);
 }
 
-std::string describe_temp_node(const Session& session, bool is_access_only) {
+bool are_servers_advertised(Session& session) {
+  auto view = session.view();
+  return std::ranges::all_of(
+      session.plan.nodes, [&](const plan::Node& node) { return view.nodes[node.name].advertises; });
+}
+
+std::string describe_role(Session& session, bool is_access_only) {
+  if (is_access_only) return "accepts no clients; only gives natsctl access to every account";
+  if (are_servers_advertised(session))
+    return "accepts clients like any other server, but stores no streams";
+  return "accepts clients that are given its address (cluster.no_advertise), but stores no streams";
+}
+
+std::string describe_temp_node(Session& session, bool is_access_only) {
   const auto& temp = *session.plan.temp_node;
   const auto& spec = temp.node.executor;
   auto arguments = run::without_options(
@@ -73,8 +86,7 @@ std::string describe_temp_node(const Session& session, bool is_access_only) {
       "down\nremove    {}\n",
       temp.node.client.text(),
       spec.is_local_to_remote_host(temp.node.client) ? " on " + spec.host_name() : "",
-      is_access_only ? "accepts no clients; only gives natsctl access to every account"
-                     : "accepts clients like any other server, but stores no streams",
+      describe_role(session, is_access_only),
       base::format_duration(temp.ttl),
       run::command_line(session.settings.state_dir_option(), arguments));
 }
@@ -120,6 +132,8 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   if (add) {
     new_run.steps.list = {addition_step(plan)};
     if (is_access_only) playbook::make_access_only(new_run.steps.list.front());
+    if (!are_servers_advertised(*session))
+      std::erase(new_run.steps.list.front().gate->conditions, "temp-node-advertised");
     new_run.verified = node.name + " joined the cluster";
   } else {
     // Even without a process, the step removes a leftover config, which contains passwords.
