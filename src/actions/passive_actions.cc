@@ -9,9 +9,11 @@
 #include "base/surroundings.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "checks/next_start.h"
 #include "gates/conditions.h"
 #include "gates/evaluation.h"
 #include "playbook/operation_type.h"
+#include "playbook/playbook.h"
 
 #include <algorithm>
 
@@ -109,6 +111,11 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context,
   return results;
 }
 
+bool changes_release(const Context& context) {
+  return context.steps != nullptr && playbook::operation_of(*context.steps).is_rolling &&
+         playbook::release_change_of(*context.steps) != playbook::ReleaseChange::none;
+}
+
 // Retries for up to the gate timeout, since samples from a busy host may be late or inconsistent.
 Result<void> wait_until_verified(Context& context) {
   context.poller.ignore_jetstream(false);
@@ -130,7 +137,10 @@ Result<void> wait_until_verified(Context& context) {
 
   const auto code =
       TRY(context.wait_until(wait, is_over)) ? ErrorCode::protocol : ErrorCode::timeout;
-  if (gates::all_met(results)) return wait_for_reconnects(context);
+  if (gates::all_met(results)) {
+    if (changes_release(context)) TRY(checks::verify_next_start(context.plan, context.executors));
+    return wait_for_reconnects(context);
+  }
   if (code == ErrorCode::timeout && !faults.empty()) return Error(code, faults.front().cause);
   return gates::with_risks(Error(code, gates::main_cause(results).with_hint()), results);
 }

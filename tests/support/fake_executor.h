@@ -33,6 +33,7 @@ class FakeExecutor final : public platform::Executor {
   std::map<std::string, std::string> files;  // written by write_file()
   std::string output;                        // returned by last_output()
   std::string package;                       // returned by find_package()
+  findings::Findings release_findings;       // returned by audit_release()
   std::string server_id;                     // returned by ask_server_id()
   std::string disk;                          // nodes with the same one share their directories
   base::CommandResult outcome;               // result of every run()
@@ -50,6 +51,10 @@ class FakeExecutor final : public platform::Executor {
   base::Result<platform::Identities> identify(const base::ProcessId& /*running*/,
                                               const platform::Store& store) override {
     return platform::Identities{(disk.empty() ? node_ : disk) + store.directory.string()};
+  }
+
+  base::Result<findings::Findings> audit_release(const plan::Release& /*release*/) override {
+    return release_findings;
   }
 
   std::string find_package(const std::string& /*version*/) override { return package; }
