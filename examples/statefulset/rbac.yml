@@ -1,9 +1,9 @@
 # The permissions that natsctl needs in the StatefulSet's namespace, for a release of the official chart named "nats". Verbs that
 # resourceNames cannot restrict (list, create) apply to the whole namespace. To bind the Role to a user:
-#   kubectl create rolebinding natsctl --role natsctl --user NAME
+#   kubectl create rolebinding natsctl-upgrade --role natsctl-upgrade --user NAME
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: { name: natsctl }
+metadata: { name: natsctl-upgrade }
 rules:
 # Update the image, the update strategy, and the annotations that store the lease and the run record.
 - { apiGroups: [apps], resources: [statefulsets], resourceNames: [nats], verbs: [get, patch] }
