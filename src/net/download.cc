@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "net/http_client.h"
 #include "net/socket.h"
+#include "net/socks.h"
 
 #include <algorithm>
 #include <chrono>
@@ -41,6 +42,14 @@ struct Url {
   std::string path;         // "/a/b?c"; at least "/"
 
   bool is_tls() const { return origin.starts_with(kHttps); }
+
+  // In lower case. A proxy may be given without one.
+  std::string scheme() const {
+    const auto end = origin.find("://");
+    return end == std::string::npos ? "http" : base::lower(origin.substr(0, end));
+  }
+
+  bool is_socks() const { return scheme() == "socks5" || scheme() == "socks5h"; }
 
   int server_port() const { return port != 0 ? port : (is_tls() ? 443 : 80); }
 
@@ -168,13 +177,27 @@ Result<base::Descriptor> connect_directly(const Url& url) {
   return socket;
 }
 
-// For https, the result is a tunnel to the server.
+SocksLogin socks_login(const std::string& credentials) {
+  const auto colon = credentials.find(':');
+  return {decode_percent(credentials.substr(0, colon)),
+          colon == std::string::npos ? "" : decode_percent(credentials.substr(colon + 1))};
+}
+
+// For https or a SOCKS proxy, the result is a tunnel to the server.
 Result<base::Descriptor> connect_to_proxy(const Url& proxy, const Url& url) {
   constexpr int kProxyPort = 1080;  // curl's default
   const plan::Address address{proxy.host, proxy.port > 0 ? proxy.port : kProxyPort};
   const auto name = "the proxy " + address.text();
   auto socket = connect_tcp(socket_addresses(address), kConnectTimeout);
   if (!socket) return std::move(socket).error().in("cannot connect to " + name);
+  if (proxy.is_socks()) {
+    auto opened = open_socks_tunnel(**socket,
+                                    {url.host, url.server_port()},
+                                    socks_login(proxy.credentials),
+                                    deadline_in(kMaxSilence));
+    if (!opened) return std::move(opened).error().in(name);
+    return socket;
+  }
   if (!url.is_tls()) return socket;
 
   auto request = fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\n", url.host_and_port());
@@ -210,9 +233,18 @@ Result<base::Descriptor> connect_for(const Url& url, const Url& proxy, base::nan
 // Makes the request for one URL, on a connection of its own.
 Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
   const auto proxy = split_url(proxy_for(url));
+  // Plain HTTP would fail with such a proxy, and would reveal its password.
+  if (proxy.scheme() != "http" && !proxy.is_socks()) {
+    return Error(ErrorCode::io,
+                 fmt::format("the proxy {} uses {}://, which natsctl does not support; use an "
+                             "http:// or socks5:// proxy, or add {} to $no_proxy",
+                             proxy.host,
+                             proxy.scheme(),
+                             url.host));
+  }
   request.path = url.path;
   request.is_path_encoded = true;
-  if (!proxy.host.empty() && !url.is_tls()) {
+  if (!proxy.host.empty() && !proxy.is_socks() && !url.is_tls()) {
     request.path.insert(0, url.origin);
     if (!proxy.credentials.empty())
       request.headers["Proxy-Authorization"] = basic_auth_header(proxy.credentials);

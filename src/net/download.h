@@ -27,7 +27,7 @@ struct Download {
 
 // Downloads a file from the Internet or an internal mirror. Follows redirects, except from https to
 // http. Verifies certificates against the system trust store or $SSL_CERT_FILE. Honors
-// $https_proxy, $http_proxy, $all_proxy and $no_proxy as curl does. Times out after 30 s without
+// $https_proxy, $http_proxy, $all_proxy and $no_proxy as curl does, for HTTP and SOCKS 5 proxies. Times out after 30 s without
 // data, or 15 minutes in total. Can be canceled through the thread's WaitContext. Thread-safe.
 //
 // Returns ErrorCode::refused only if the URL uses plain HTTP and the request does not allow that.
