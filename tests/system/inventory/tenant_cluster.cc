@@ -60,6 +60,8 @@ TenantCluster::TenantCluster(const Settings& settings) {
   std::ranges::sort(tenants_, {}, &Tenant::id);
   const std::vector ports = {
       support::free_port(), support::free_port(), support::free_port(), support::free_port()};
+  // Servers that dial each other at once can both drop the route as a duplicate, so they learn of
+  // each other from A. A lists itself, because JetStream needs a configured route.
   for (const std::string name : {"A", "B", "C", "D"}) {
     const auto config =
         fmt::format("{}\nserver_tags: [{}{}]\njetstream {{ store_dir: \"{}\"{} }}\n",
@@ -74,7 +76,7 @@ TenantCluster::TenantCluster(const Settings& settings) {
                                 .config = config,
                                 .clustered = true,
                                 .cluster_name = "demo",
-                                .routes = ports,
+                                .routes = {ports.front()},
                                 .monitored = true,
                                 .cluster_port = ports[servers_.size()]}));
   }
