@@ -51,14 +51,27 @@ std::string require_single_line(std::string text, const Yaml& at) {
 }  // namespace
 
 Yaml Yaml::read(const std::string& file, const std::string& text, Problems& problems) {
-  Yaml yaml;
+  const auto documents = read_all(file, text, problems);
+  // yaml-cpp also starts a document at a line that is indented less than the first one.
+  if (documents.size() > 1) {
+    documents[1].add_problem(
+        "a second YAML document starts here, but the file must have only one",
+        "remove the `---` above this line, or give all top-level keys the same indentation");
+  }
+  return documents.empty() ? Yaml() : documents.front();
+}
+
+std::vector<Yaml> Yaml::read_all(const std::string& file,
+                                 const std::string& text,
+                                 Problems& problems) {
+  std::vector<Yaml> documents;
   try {
-    auto node = YAML::Load(text);
-    if (!node.IsDefined() || node.IsNull()) {
-      problems.push_back({file, 1, 1, "the file is empty"});
-      return yaml;
+    for (const auto& node : YAML::LoadAll(text)) {
+      if (node.IsNull()) continue;
+      documents.emplace_back().node_ =
+          std::make_shared<YamlNode>(YamlNode{file, &problems, node, node.Mark()});
     }
-    yaml.node_ = std::make_shared<YamlNode>(YamlNode{file, &problems, node, node.Mark()});
+    if (documents.empty()) problems.push_back({file, 1, 1, "the file is empty"});
   } catch (const YAML::Exception& failure) {
     problems.push_back({file,
                         failure.mark.line + 1,
@@ -67,7 +80,7 @@ Yaml Yaml::read(const std::string& file, const std::string& text, Problems& prob
                         "check the indentation and quotes; inside {…} and […], text with braces or "
                         "commas must be quoted"});
   }
-  return yaml;
+  return documents;
 }
 
 Yaml::Kind Yaml::kind() const {

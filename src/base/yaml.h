@@ -35,9 +35,15 @@ class Yaml {
  public:
   enum class Kind { missing, null, scalar, list, map };
 
-  // Parses a document. On a syntax error, appends to `problems` and returns a value of
-  // Kind::missing.
+  // Parses a file that must have one document, and reports any further ones in `problems`. On a
+  // syntax error, also returns a value of Kind::missing.
   static Yaml read(const std::string& file, const std::string& text, Problems& problems);
+
+  // Parses all documents of a file, and skips the empty ones. On a syntax error, or if all are
+  // empty, appends to `problems` and returns none.
+  static std::vector<Yaml> read_all(const std::string& file,
+                                    const std::string& text,
+                                    Problems& problems);
 
   Yaml() = default;
 

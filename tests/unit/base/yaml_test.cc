@@ -29,6 +29,17 @@ TEST_SUITE("base: YAML") {
     CHECK(items[1].fields()[0].second.place() == base::Place{4, 6});
   }
 
+  TEST_CASE("a second document is an error with its line, unless it is empty") {
+    CHECK(Document("a: 1\n---\nb: 2\n").problem_text().starts_with("f.yaml:3:1: a second YAML"));
+    CHECK(Document("  a: 1\nb: 2\n").problem_text().starts_with("f.yaml:2:1: a second YAML"));
+    for (const auto* text : {"---\na: 1\n...\n", "---\n---\na: 1\n", "a: 1\n---\n# end\n"}) {
+      CAPTURE(text);
+      const Document document(text);
+      CHECK(document.yaml.fields().size() == 1);
+      CHECK(document.problem_text().empty());
+    }
+  }
+
   TEST_CASE("each value of a wrong type is reported, and reading continues") {
     const Document document("n: x\nlist: 5\nmap: [1]\nflag: maybe\nlong: soon\nless: 9\n");
     base::YamlMap map(document.yaml);
