@@ -27,6 +27,18 @@ void add_effect(ReloadPrediction& prediction, const ReloadRule& rule, const std:
   if (!text.empty() && !base::contains(texts, text)) texts.push_back(text);
 }
 
+// Returns the paths of the values that flags set or change, such as "tls.cert_file".
+std::vector<std::string> keys_from_flags(const base::Json& conf, const base::Json& file) {
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : conf.fields()) {
+    if (value == file[key]) continue;
+    if (!value.is_object()) keys.push_back(key);
+    for (const auto& inner : keys_from_flags(value, file[key]))
+      keys.push_back(key + "." + inner);
+  }
+  return keys;
+}
+
 }  // namespace
 
 ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
@@ -34,6 +46,7 @@ ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
   auto settings = base::Json::object({{"has_jetstream", facts.has_jetstream},
                                       {"conf", facts.conf},
                                       {"file", facts.file},
+                                      {"flags", keys_from_flags(facts.conf, facts.file)},
                                       {"clients", facts.clients},
                                       {"has_leaf_nodes", facts.has_leaf_nodes},
                                       {"has_discovered_gateways", facts.has_discovered_gateways}});

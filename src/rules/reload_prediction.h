@@ -18,7 +18,7 @@ struct ChangedKey {
 
 // Describes a pending config reload on one server. The reload rules in rules.yaml can match on each
 // change's `key` and `edit`, as well as on `has_jetstream`, `conf`, `file`, `clients`,
-// `has_discovered_gateways` and `has_leaf_nodes`.
+// `has_discovered_gateways`, `has_leaf_nodes`, and `flags`: the keys in which `conf` and `file` differ.
 struct ReloadFacts {
   nats::Version version;
   std::vector<ChangedKey> changes = {};

@@ -125,6 +125,12 @@ reload_bugs:
       - { has_jetstream: "true", conf.store_dir: set, file.store_dir: "!set" }
     effect: restart
     what: a reload bug that drops the flags -js and -sd
+  # The server compares its options with the file alone, and rejects the difference. Source: MergeOptions in server/opts.go.
+  - { when: { flags: server_name }, effect: restart, what: a reload bug that drops the flag -n }
+  - { when: { flags: [https, https_port] }, effect: restart, what: a reload bug that drops the flag -ms }
+  - { when: { flags: tls.cert_file }, effect: restart, what: a reload bug that drops the flag --tlscert }
+  # Source: commit 105237cba.
+  - { versions: "<2.10", when: { flags: cluster.listen }, effect: restart, what: a reload bug that drops the flag --cluster }
   # Source: issue 6875, and commit 4aa328fa0.
   - keys: [gateway.tls]
     versions: "<2.11.4"

@@ -217,6 +217,33 @@ TEST_SUITE("config: reload catalog") {
     }
   }
 
+  TEST_CASE("exactly the servers that reject a reload because of a flag are restarted instead") {
+    const auto cluster = fmt::format("nats://127.0.0.1:{}", support::free_port());
+    const std::pair<std::string, std::vector<std::string>> setups[] = {
+        {"ping_max: 3", {"-n", "A"}},
+        {"server_name: B", {"-n", "A"}},
+        {"server_name: A", {"-n", "A"}},
+        {"server_name: A", {"-n", "A", "--cluster", cluster}}};
+    for (const auto& release : support::Release::installed()) {
+      for (const auto& [text, flags] : setups) {
+        const support::ServerProcess server(
+            {.release = release, .config = text, .arguments = flags});
+        server.wait_for_log("Server is ready");
+        const auto next = text + ", max_connections: 9";
+        const auto prediction = predict(release.version,
+                                        support::server_config(text, flags),
+                                        support::server_config(next, flags));
+        CHECK_MESSAGE(prediction.restart_reasons.empty() == reload(server, next),
+                      release.version << ": " << text << " with " << base::join(flags, " "));
+      }
+    }
+    for (const auto* flag : {"-ms=8443", "--tlscert=cert.pem"}) {
+      const auto next = support::server_config("ping_max: 3", {flag});
+      CHECK(predict("2.14.5", support::server_config("", {flag}), next).restart_reasons.size() ==
+            1);
+    }
+  }
+
   TEST_CASE("unknown keys and changes that a reload would only seem to apply need a restart") {
     for (const auto* next : {"cluster { name: a }, unheard_of: 1",
                              "cluster { name: a }, max_payload_x: 1",
