@@ -2,6 +2,7 @@
 // Makes each source of text that the server's user controls hostile, and runs every verb of the host
 // script (I30). Also attacks the channel between the worker and root.sh.
 #include "base/process.h"
+#include "base/text.h"
 #include "platform/host/host_script.h"
 #include "tests/skip.h"
 #include "tests/support/temp_dir.h"
@@ -31,7 +32,8 @@ option='for word; do case $word in --) break ;; --eval*) mark ;; esac; done'
 program rpm <<END
 $option; case \$* in *'%(mark'*) mark ;; esac; exit 1
 END
-for name in dpkg-query apt-cache journalctl getcap docker; do echo "$option; exit 1" | program $name; done
+for name in dpkg-query apt-cache getcap docker; do echo "$option; exit 1" | program $name; done
+echo "$option; exec /bin/cat $top/own/nats/nats.conf" | program journalctl # what the server has logged
 echo "$option; case \$1 in show) exec /bin/cat $top/unit ;; esac" | program systemctl
 # PATTERN: a user can write to the output of its own processes. All of them are started by setsid.
 forge() {
@@ -59,7 +61,7 @@ serve() {
   read -r _ <ready
   start=$(sed -n '$s/.*) //p' /proc/$pid/stat | cut -d' ' -f20)
   printf '%s\n' MainPID=$pid LoadState=loaded User=4711 "EnvironmentFiles=$home/env (ignore_errors=no)" \
-    "ExecStart={ path=${wrapper-$home/nats-server} ; argv[]=x -c $home/nats.conf ; }" >unit
+    FragmentPath=$home/nats.conf "ExecStart={ path=${wrapper-$home/nats-server} ; argv[]=x -c $home/nats.conf ; }" >unit
   unit="$state 1 0 $home/pid nats.service" plain="$state 1 0 $home/pid" user=4711:4711::0
 }
 )sh";
@@ -102,19 +104,32 @@ host try ''
 host log $state 5
 host uptime $state
 host runs $pid $start
+host journal nats.service 5 cat
+host log-unit nats.service 5
+host unit-file nats.service
+host unit-files nats.service
+host retire nats.service
+host reinstate nats.service
+host server-id 4222 '' ''
+host prepare $state $home 4711 4711
+host install $state 2.1.0 "cat $home/env"
+host maintain "cat $home/env"
+host engine-host docker
 host signal $unit 2 $pid $start CONT ''
 host activate $state nats.service 2.1.0 wait
 host started $unit 2
 host start $unit 2
 host restart $unit 2 $pid $start KILL 1 '' '' unit start
 host remove $home/env
+host settle $state
+host sweep $state 1
+host forget $state
 )sh";
 
-// These verbs read no text of another user, or only run within one of those above.
+// These verbs only pass on what natsctl sends them, or only run within one of those above.
 constexpr const char* kOtherVerbs =
-    "append commit container-job drop-in engine engine-host environment forget install job journal "
-    "log-unit maintain prepare reinstate restart-container retire server-id settle sweep unit-file "
-    "unit-files watch-routes write";
+    "append commit container-job drop-in engine environment job restart-container watch-routes "
+    "write";
 
 // The verbs that depend most on the output of the user's processes
 constexpr const char* kCallBinaryVerbs = R"sh(
@@ -133,6 +148,7 @@ constexpr const char* kOversized = R"sh($(printf '%0100000d\n' 1; echo 'PATH[$(m
 
 struct HostileHost {
   std::string shell;
+  std::string host_script = platform::host_script();
   support::TempDir dir = {};
 
   base::CommandResult run(const std::string& script) const {
@@ -146,20 +162,26 @@ struct HostileHost {
                                             kSetUpHostileHost + script,
                                             "sh",
                                             dir.path(),
-                                            platform::host_script(),
+                                            host_script,
                                             shell},
                                            std::chrono::minutes(3)});
     REQUIRE(result);
     return *result;
   }
 
-  // `source` is a script that puts $text into one source.
+  // `source` is a script that puts $text into one source. Fails and lists the payloads that ran.
+  base::CommandResult try_attack(const std::string& text,
+                                 const std::string& source,
+                                 const char* calls) const {
+    return run("text=" + text + "\nprintf '%s\\n' \"$text\" >text\n" + source +
+               "\nserve; set +e\n{" + calls +
+               "} >out 2>&1 </dev/null\n! grep . ran && grep -q \"^pid $pid\" out");
+  }
+
   void attack(const std::string& text,
               const std::string& source,
               const char* calls = kCallAllVerbs) const {
-    const auto result =
-        run("text=" + text + "\nprintf '%s\\n' \"$text\" >text\n" + source + "\nserve; set +e\n{" +
-            calls + "} >out 2>&1 </dev/null\ngrep -q \"^pid $pid\" out && ! grep . ran");
+    const auto result = try_attack(text, source, calls);
     CHECK_MESSAGE(result.ok(), shell, ": ", source, " with ", text, ": ", result.output);
   }
 };
@@ -206,6 +228,36 @@ TEST_SUITE("platform: hostile text") {
     for (std::sregex_iterator at(script.begin(), script.end(), definition), end; at != end; ++at) {
       const auto verb = std::regex_replace(at->str(1), std::regex("_"), "-");
       CHECK_MESSAGE(std::regex_search(calls, std::regex(" " + verb + "\\s")), verb);
+    }
+  }
+
+  TEST_CASE("the hostile text reaches the verbs that read a unit's log or file") {
+    if (!can_make_hostile_host("dash")) return;
+    for (const std::string call :
+         {"journal nats.service 5 cat", "log-unit nats.service 5", "unit-file nats.service"}) {
+      const auto result = HostileHost{"dash"}.run("content=hostile; serve; host " + call);
+      CHECK_MESSAGE(result.output.find("hostile") != std::string::npos, call, result.output);
+    }
+  }
+
+  TEST_CASE("a fault that is planted in a verb runs a payload") {
+    if (!can_make_hostile_host("dash")) return;
+    const auto runs_payload = [](const std::string& fault, const std::string& source) {
+      const auto script =
+          base::replace_all(platform::host_script(), "\nverb_runs() {", "\nverb_runs() {" + fault);
+      const auto result =
+          HostileHost{"dash", script}.try_attack("'$(mark)'", source, " host runs $pid $home; ");
+      return result.output.find("ran a payload in runs") != std::string::npos;
+    };
+    const std::pair<std::string, std::string> sources[] = {
+        {"with_file $2/env cat", "content=$text"},
+        {"operate_as 0 journal nats.service", "content=$text"},
+        {"words_of $1 '' | tail -n 2", "word=$text"},
+        {"with_file $2/env cat", "forge '*'"}};
+    for (const auto& [reader, source] : sources) {
+      const auto read = " text=$(" + reader + ");";
+      CHECK_MESSAGE(!runs_payload(read, source), read);
+      CHECK_MESSAGE(runs_payload(read + R"( eval "echo $text";)", source), read);
     }
   }
 
