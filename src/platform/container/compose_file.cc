@@ -24,6 +24,13 @@ using base::Yaml;
 constexpr int kMaxReferences = 8;  // max nesting of anchors, files or variables; stops cycles
 constexpr std::string_view kYamlSpace = " \t\r\n";
 
+// Returns the offset of the first character. Compose skips a UTF-8 byte order mark, and an edit
+// keeps it. Source: compose-go, dotenv/godotenv.go.
+std::size_t start_of(const std::string& text) {
+  constexpr std::string_view kMark = "\xEF\xBB\xBF";
+  return text.starts_with(kMark) ? kMark.size() : 0;
+}
+
 // Returns the value of a key, including keys merged in with `<<`.
 Yaml merged_field(const Yaml& map, const std::string& name, int depth = 0) {
   if (map.kind() != Yaml::Kind::map || depth > kMaxReferences) return {};
@@ -40,7 +47,7 @@ Yaml merged_field(const Yaml& map, const std::string& name, int depth = 0) {
 
 // Returns the offset of the scalar that belongs to the key at `key`, or npos.
 std::size_t scalar_offset(const std::string& text, const base::Place& key) {
-  std::size_t at = 0;
+  auto at = start_of(text);
   for (int line = 1; line < key.line; ++line)
     at = text.find('\n', at) + 1;
   at = text.find(':', at + static_cast<std::size_t>(key.column) - 1) + 1;
@@ -65,8 +72,8 @@ std::size_t scalar_offset(const std::string& text, const base::Place& key) {
 std::optional<ImageSource> find_assignment(const std::string& text, const std::string& name) {
   const std::regex assignment(R"(^\s*(export\s+)?)" + name + R"(\s*[=:]\s*["']?([^\s"']*))");
   std::optional<ImageSource> found;
-  std::size_t offset = 0;
-  for (const auto& line : base::split(text, '\n')) {
+  auto offset = start_of(text);
+  for (const auto& line : base::split(text.substr(offset), '\n')) {
     if (std::smatch match; std::regex_search(line, match, assignment)) {
       found = {.value = match[2],
                .key = name,
@@ -120,10 +127,12 @@ class ImageSearch {
   std::vector<std::string> services() const {
     std::vector<std::string> names;
     for (const auto& [path, file] : files_) {
-      const auto services = merged_field(file.document, "services");
-      if (services.kind() != Yaml::Kind::map) continue;
-      for (const auto& [name, definition] : services.fields()) {
-        if (!base::contains(names, name)) names.push_back(name);
+      for (const auto& document : file.documents) {
+        const auto services = merged_field(document, "services");
+        if (services.kind() != Yaml::Kind::map) continue;
+        for (const auto& [name, definition] : services.fields()) {
+          if (!base::contains(names, name)) names.push_back(name);
+        }
       }
     }
     return names;
@@ -134,23 +143,33 @@ class ImageSearch {
 
   struct File {
     std::string text;
-    Yaml document;
+    std::vector<Yaml> documents;
   };
 
   Result<const File*> load(const plan::fs::path& path) {
     if (const auto known = files_.find(path); known != files_.end()) return &known->second;
     const auto text = TRY(input_.read(path));
-    const auto document = Yaml::read(path.string(), text, problems_);
-    if (!document) return Error(ErrorCode::invalid, path.string() + " is not valid YAML");
-    return &files_.emplace(path, File{text, document}).first->second;
+    const auto documents = Yaml::read_all(path.string(), text, problems_);
+    if (documents.empty()) return Error(ErrorCode::invalid, path.string() + " is not valid YAML");
+    return &files_.emplace(path, File{text, documents}).first->second;
   }
 
+  // A document overrides the ones before it in the same file.
   Result<Written> find_in_file(const plan::fs::path& path, const std::string& service, int depth) {
     if (depth > kMaxReferences) return Written();
-    const auto* file = TRY(load(path));
-    const auto definition = merged_field(merged_field(file->document, "services"), service);
-    if (!definition) return find_in_included_files(path, service, depth);
+    const auto& documents = TRY(load(path))->documents;
+    for (auto document = documents.rbegin(); document != documents.rend(); ++document) {
+      if (auto found = TRY(find_in_document(path, *document, service, depth))) return found;
+    }
+    return Written();
+  }
 
+  Result<Written> find_in_document(const plan::fs::path& path,
+                                   const Yaml& document,
+                                   const std::string& service,
+                                   int depth) {
+    const auto* file = TRY(load(path));
+    const auto definition = merged_field(merged_field(document, "services"), service);
     if (const auto image = merged_field(definition, "image"); image.kind() == Yaml::Kind::scalar) {
       const auto value = image.text();
       const auto offset = scalar_offset(file->text, image.place());
@@ -163,7 +182,7 @@ class ImageSearch {
     }
 
     const auto extends = merged_field(definition, "extends");
-    if (!extends) return find_in_included_files(path, service, depth);
+    if (!extends) return find_in_included_files(path, document, service, depth);
     if (extends.kind() == Yaml::Kind::scalar) return find_in_file(path, extends.text(), depth + 1);
     const auto other = merged_field(extends, "file");
     return find_in_file(other ? (path.parent_path() / other.text()).lexically_normal() : path,
@@ -172,9 +191,10 @@ class ImageSearch {
   }
 
   Result<Written> find_in_included_files(const plan::fs::path& path,
+                                         const Yaml& document,
                                          const std::string& service,
                                          int depth) {
-    for (const auto& entry : merged_field(TRY(load(path))->document, "include").items()) {
+    for (const auto& entry : merged_field(document, "include").items()) {
       auto names = (entry.kind() == Yaml::Kind::map ? merged_field(entry, "path") : entry).texts();
       std::reverse(names.begin(), names.end());
       for (const auto& name : names) {

@@ -14,7 +14,8 @@
 // Locates and replaces the value that sets a Compose service's image. All I/O goes through
 // ComposeInput.
 //
-// The search follows override files, anchors, `extends`, `include` and variables, as Compose does.
+// The search follows override files, anchors, `extends`, `include` and variables. Its result is a
+// candidate: ComposeProject has Compose confirm it, before and after an edit.
 // Source: compose-spec, 05-services.md (extends), 12-interpolation.md, 13-merge.md, 14-include.md.
 namespace platform {
 

@@ -128,7 +128,15 @@ Result<ImageSource> ComposeProject::image_source() {
     if (!variables.contains(name)) variables.emplace(name, host_.variable(name));
     return variables.at(name);
   };
-  return find_image_source(service_, {read, variable});
+  auto source = TRY(find_image_source(service_, {read, variable}));
+  // audit() reports a project that Compose cannot read.
+  if (const auto actual = configured_image(); actual && !is_same_image(*actual, source.image())) {
+    return Error(
+        ErrorCode::refused,
+        fmt::format(
+            "Compose uses {}, but natsctl only finds {} in its files", *actual, source.image()));
+  }
+  return source;
 }
 
 Result<ComposeProject::Edit> ComposeProject::plan_edit(const std::string& image) {
@@ -183,8 +191,18 @@ Result<void> ComposeProject::set_image(const std::string& image, Direction direc
   if (text.size() < source.offset ||
       text.compare(source.offset, source.value.size(), source.value) != 0)
     return Error(ErrorCode::refused, source.file.string() + " was modified concurrently");
+
+  const bool can_confirm = static_cast<bool>(configured_image());
   config_.reset();
-  return host_.write(source.file, with_value(text, source, edit.value));
+  TRY(host_.write(source.file, with_value(text, source, edit.value)));
+  if (!can_confirm) return {};
+  const auto actual = configured_image();
+  if (actual && is_same_image(*actual, image)) return {};
+  config_.reset();
+  TRY(host_.write(source.file, text));
+  if (!actual) return actual.error();
+  return Error(ErrorCode::refused,
+               fmt::format("Compose ignores {} in {}", source.key, source.file.string()));
 }
 
 // ---- Compose
@@ -197,10 +215,14 @@ Result<Json> ComposeProject::config() {
   return *config_;
 }
 
+Result<std::string> ComposeProject::configured_image() {
+  return TRY(config())["services"][service_.service]["image"].text();
+}
+
 // Compose records in a container which files it was given, so the image is overridden only if
 // needed.
 Result<std::string> ComposeProject::override_for(const std::string& image) {
-  const auto configured = TRY(config())["services"][service_.service]["image"].text();
+  const auto configured = TRY(configured_image());
   return is_same_image(configured, image) ? "" : Json::object({{"image", image}}).dump();
 }
 
@@ -317,10 +339,8 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
     const std::vector<std::string>& newer_images) {
   const auto& image = container_.image_name;
   const auto source = image_source();
-  const auto known = config();
-  const auto selected = known    ? (*known)["services"][service_.service]["image"].text()
-                        : source ? source->image()
-                                 : std::string();
+  const auto known = configured_image();
+  const auto selected = known ? *known : source ? source->image() : std::string();
   const bool is_selected = is_same_image(selected, image);
   const auto others =
       source ? images_of_others(*source, containers_, service_) : std::vector<std::string>();

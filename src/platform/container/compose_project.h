@@ -43,7 +43,8 @@ class ComposeProject {
   // than any server is running.
   enum class Direction { newer, older };
 
-  // Sets the service's image in the project's files. Idempotent.
+  // Sets the service's image in the project's files. Undoes the edit and fails if Compose then uses
+  // a different image. Idempotent.
   base::Result<void> set_image(const std::string& image, Direction direction);
 
   // Returns whether any setting other than the image has changed in the Compose files since the
@@ -75,6 +76,7 @@ class ComposeProject {
   std::string edit_by_hand(const std::string& image);
 
   base::Result<base::Json> config();
+  base::Result<std::string> configured_image();
   base::Result<void> check_recreation();
   base::Result<std::string> override_for(const std::string& image);
   base::Result<bool> has_same_hash();

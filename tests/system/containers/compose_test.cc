@@ -244,6 +244,20 @@ services:
     project.check_is_settled_on(new_server());
   }
 
+  TEST_CASE("the image is edited where Compose reads it, after a byte order mark and a `---`") {
+    if (!containers::has_compose()) return;
+    const auto file = file_with("natsctl-lab:unused") + "---\nx-tag: &tag { image: " +
+                      "'natsctl-lab:${TAG:-unused}' }\nservices: { a: *tag, b: *tag, c: *tag }\n";
+    const auto variables = [](const support::Release& release) {
+      return "\uFEFFTAG=" + release.version + "\r\n";
+    };
+    ComposeProject project({{"compose.yaml", file}, {".env", variables(old_server())}});
+    run_with_success(project, {"upgrade", project.write_plan(new_server()), "--yes"});
+    CHECK(project.text_of("compose.yaml") == file);
+    CHECK(project.text_of(".env") == variables(new_server()));
+    project.check_is_settled_on(new_server());
+  }
+
   TEST_CASE("a shared image tag variable is updated in its env file, and a rollback restores it") {
     if (!containers::has_compose()) return;
     const auto file = file_with("natsctl-lab:${TAG}", "    profiles: [more]\n");

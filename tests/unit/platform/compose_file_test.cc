@@ -75,6 +75,8 @@ TEST_SUITE("platform: the image in the files of a Compose project") {
              "x-nats: &nats { image: 'nats:1' }\nservices:\n  a:\n    <<: *nats\n    image: «»\n",
              "services:\n  b:\n    image: &image «»\n  a:\n    image: *image\n",
              "services:\n  b:\n    image: «»\n  a:\n    extends: b\n",
+             "\uFEFFservices: {a: {x: , image: '«»'}}",
+             "services: {a: {image: 'nats:1'}}\n---\nservices: {a: {image: '«»'}}\n---\nx-a: 1\n",
          }) {
       CAPTURE(text);
       single_file(text).check_edit("nats:2.9.10", "nats:2.10.27");
@@ -114,6 +116,7 @@ TEST_SUITE("platform: the image in the files of a Compose project") {
     };
     project("nats:${V}", "V=1\nVV=2\nV=«» # ours\n#V=3\n").check_edit("2.9.10", "2.10.27");
     project("nats:$V", "export V = \"«»\"\r\n").check_edit("2.9.10", "2.10.27");
+    project("nats:${V:-1}", "\uFEFFV=«»\r\n").check_edit("2.9.10", "2.10.27");
     project("nats:${V:-«»}", "V=\n").check_edit("2.9.10", "2.10.27");
     project("${IMAGE:?unset}", "IMAGE=«»").check_edit("nats:2.9.10", "nats:2.10.27");
     project("${IMAGE}", "V=«»\nIMAGE=nats:${V}").check_edit("2.9.10", "2.10.27");

@@ -27,7 +27,7 @@ cd "$(dirname "$0")"
 case "$*" in
   *version) exit $(cat status) ;;
   *--hash*) cat hash ;;
-  *' config '*) cat config.json ;;
+  *' config '*) sed "s|IN_FILE|$(grep -o 'nats:[0-9.]*[0-9]' compose.yaml)|" config.json ;;
   *--dry-run*) cat dry-run >&2 ;;
   *) echo "$* $(cat)" >>calls ;;
 esac
@@ -91,7 +91,7 @@ class FakeProject {
 
  private:
   std::string path_ = base::environment_variable("PATH");
-  Json service_ = *Json::parse(R"({"image":"nats:2.9.10","networks":{"default":null}})");
+  Json service_ = *Json::parse(R"({"image":"IN_FILE","networks":{"default":null}})");
 };
 
 }  // namespace
@@ -184,6 +184,23 @@ TEST_SUITE("platform: Compose project") {
     project.add_container("b", "1", "nats:2.9.10");
     REQUIRE(project.open().set_image("nats:2.9.10", Direction::older));
     CHECK(project.text_of("compose.yaml") == shared_image_file("nats:2.9.10"));
+  }
+
+  TEST_CASE("a file is not edited if Compose takes the image from elsewhere") {
+    FakeProject project;
+    SUBCASE("another image, which is a risk before the edit") {
+      project.configure("image", "nats:2.9.25");
+      CHECK(reports(project.open().audit_image("nats:2.10.27"), "compose-image", "nats:2.9.25"));
+    }
+    SUBCASE("the same image, which only the edit reveals") {
+      project.configure("image", "nats:2.9.10");
+    }
+    CHECK_FALSE(project.open().set_image("nats:2.10.27", Direction::newer));
+    CHECK(project.text_of("compose.yaml") == shared_image_file("nats:2.9.10"));
+    project.container.image_name = "nats:2.10.27";
+    const auto follow_ups = project.open().manual_follow_ups({});
+    REQUIRE(follow_ups.size() == 1);
+    CHECK(follow_ups.front().starts_with("Before the next `docker compose up`"));
   }
 
   TEST_CASE("an edit keeps the mode of the file and a link to it") {
