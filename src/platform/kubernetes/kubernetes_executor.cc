@@ -359,18 +359,28 @@ Result<void> KubernetesExecutor::forget() {
 // ---- lifecycle: deleting the Pod stops the server, and the next Pod of that name starts it
 
 // Readiness lags behind the server's health, by ten seconds in the official chart. Pods that no run
-// has changed are left to the health gates, because the plan may exclude them.
+// has changed are left to the health gates, because the plan may exclude them. Kubernetes decides
+// whether minReadySeconds have passed, because this machine's clock may differ.
+// Source: kubernetes pkg/controller/statefulset/stateful_set_control.go, computeReplicaStatus
 Result<std::string> KubernetesExecutor::find_unready_peers() {
   const auto stateful_set = TRY(client_.set(Age::recent));
   std::vector<std::string> names;
-  for (const auto& pod : TRY(client_.find_pods(stateful_set))) {
+  const auto pods = TRY(client_.find_pods(stateful_set));
+  for (const auto& pod : pods) {
     if (pod.name != pod_ && !pod.ready && !TRY(read_record(stateful_set, pod.name)).active.empty())
       names.push_back(pod.name);
   }
-  if (names.empty()) return std::string();
-  return fmt::format("Pod {} {} not ready and not receiving Service traffic",
-                     base::first_few(names, 3),
-                     names.size() == 1 ? "is" : "are");
+  if (!names.empty()) {
+    return fmt::format("Pod {} {} not ready and not receiving Service traffic",
+                       base::first_few(names, 3),
+                       names.size() == 1 ? "is" : "are");
+  }
+
+  const auto seconds = stateful_set.object["spec"]["minReadySeconds"].integer();
+  const auto available = stateful_set.object["status"]["availableReplicas"].integer();
+  if (seconds == 0 || available >= std::ranges::count_if(pods, &Pod::is_serving))
+    return std::string();
+  return fmt::format("a Pod has not yet been ready for minReadySeconds ({}s)", seconds);
 }
 
 Result<Pod> KubernetesExecutor::pod_of_server(const base::ProcessId& server) {

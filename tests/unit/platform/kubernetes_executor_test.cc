@@ -516,6 +516,19 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(peer->find_unready_peers()->empty());
   }
 
+  TEST_CASE("a Pod waits until the others have been ready for minReadySeconds") {
+    Pods host;
+    host.begin_run();
+    host.set_ready("True");
+    host.change(R"({"minReadySeconds":30})");
+    auto other = host.node;
+    other.executor.pod = "nats-1";
+    CHECK(platform::make_executor(other)->find_unready_peers()->ends_with("minReadySeconds (30s)"));
+    REQUIRE(host.api().patch(
+        "statefulset", "nats", *Json::parse(R"({"status":{"availableReplicas":1}})")));
+    CHECK(platform::make_executor(other)->find_unready_peers()->empty());
+  }
+
   TEST_CASE("a run finishes only when the Pod is ready") {
     Pods host;
     host.begin_run();
