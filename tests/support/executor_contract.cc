@@ -361,4 +361,30 @@ const std::vector<ContractTest>& executor_contract() {
   return tests;
 }
 
+void check_owner_still_works(TestHost& host, const std::vector<OwnerEvent>& events) {
+  host.start_foreign();
+  begin_restart(host, activate_new(host), Signal::lame_duck);
+  auto server = started(host);
+  host.until_listening();
+  REQUIRE(host.executor->finish_change());
+  host.executor->end_change();
+  for (const bool reloads : {false, true}) {
+    for (const auto& event : events) {
+      INFO(event.name, std::string(reloads ? " after a reload" : " after the upgrade"));
+      CHECK(*host.executor->runs(server));
+      if (reloads) REQUIRE(host.executor->signal(Signal::reload, server));
+      event.happen(server);
+      host.again();
+      const auto is_back = [&] {
+        const auto running = host.facts().running;
+        return running && running->id != server && !running->listens.empty();
+      };
+      eventually("the owner has started the server again", is_back, 2min);
+      const auto running = host.facts().running.value_or(platform::RunningServer());
+      CHECK(running.release == new_server().version);
+      server = running.id;
+    }
+  }
+}
+
 }  // namespace support

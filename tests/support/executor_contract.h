@@ -4,6 +4,7 @@
 #include "platform/executor.h"
 #include "tests/support/server_process.h"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -48,5 +49,15 @@ struct ContractTest {
 };
 
 const std::vector<ContractTest>& executor_contract();
+
+// Something after which the owner of a server, such as systemd, has to start it again.
+struct OwnerEvent {
+  std::string name;
+  std::function<void(const base::ProcessId& server)> happen;
+};
+
+// The part of the contract for platforms with an owner (I26): after an upgrade, and after a reload,
+// each event brings back the new release, once.
+void check_owner_still_works(TestHost& host, const std::vector<OwnerEvent>& events);
 
 }  // namespace support

@@ -116,6 +116,18 @@ TEST_SUITE("kubernetes: executor") {
     }
   }
 
+  TEST_CASE("Kubernetes brings back the new release after a deletion and a rollout") {
+    kubernetes::require_private_cluster();
+    kubernetes::KubeLab lab;
+    load_server_images(lab);
+    PodHost host(lab, true, 1);
+    const auto remove = [&](const auto&) { lab.kubectl({"delete", "pod", host.node.name}); };
+    const auto roll_out = [&](const auto&) {
+      lab.kubectl({"rollout", "restart", "statefulset", host.name});
+    };
+    support::check_owner_still_works(host, {{"deletion", remove}, {"rollout", roll_out}});
+  }
+
   // The kubelet restarts an exited container within a second, unless its Pod was deleted.
   TEST_CASE("a drained Pod without a preStop hook does not restart with the old version") {
     kubernetes::require_private_cluster();

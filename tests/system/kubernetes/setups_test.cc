@@ -251,6 +251,19 @@ spec:
     CHECK(std::ranges::count(events, '\n') == 3);
   }
 
+  TEST_CASE("a Pod is replaced only when the previous one has been ready for minReadySeconds") {
+    const kubernetes::HelmRelease release(
+        {.values = "config: { cluster: { replicas: 2 }, jetstream: { enabled: false } }"});
+    release.lab.kubectl(
+        {"patch", "statefulset", "nats", "-p", R"({"spec":{"minReadySeconds":40}})"});
+    const auto done = release.natsctl(release.upgrade_command());
+    REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+    const auto created = [&](const char* pod) {
+      return *base::parse_time(release.lab.get("pod", pod)["metadata"]["creationTimestamp"].text());
+    };
+    CHECK(std::chrono::abs(created("nats-0") - created("nats-1")) >= std::chrono::seconds(40));
+  }
+
   TEST_CASE("a Bitnami-style subchart is upgraded under a quota with room for one trial Pod") {
     const Installation shop;
     const auto old_tag = old_server().version + "-debian-12-r3";

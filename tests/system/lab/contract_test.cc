@@ -27,6 +27,23 @@ TEST_SUITE("exec: hosts behind ssh") {
     }
   }
 
+  TEST_CASE("systemd brings back the new release after a crash, a restart and a reboot") {
+    lab::Lab hosts(1);
+    lab::UnitHost host(hosts, "h1");
+    hosts.on("h1", "systemctl enable nats-server");
+    const auto crash = [&](const auto& id) {
+      hosts.on("h1", fmt::format("kill -KILL {}", id.pid));
+    };
+    const auto restart = [&](const auto&) { hosts.on("h1", "systemctl restart nats-server"); };
+    const auto reboot = [&](const auto&) {
+      hosts.cut_power("h1");
+      hosts.boot("h1");
+      hosts.forget_connections();
+    };
+    support::check_owner_still_works(host,
+                                     {{"crash", crash}, {"restart", restart}, {"reboot", reboot}});
+  }
+
   TEST_CASE("the journal of a unit distinguishes a crash from a restart and a power failure") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");
