@@ -20,11 +20,32 @@ base::Json escaped_text(const std::string& text) {
   return escape_variables(text.ends_with('\n') ? text + '\n' : text);
 }
 
+// Returns whether the first part of the path is shell syntax for a home directory.
+bool starts_at_home(const fs::path& path) {
+  return path.native().starts_with('~') || (!path.empty() && *path.begin() == "$HOME");
+}
+
 // Returns the path relative to `directory` if it is inside, otherwise unchanged.
 std::string written_path(const fs::path& path, const fs::path& directory) {
   const auto relative = path.lexically_relative(directory);
   if (directory.empty() || relative.empty() || *relative.begin() == "..") return path.string();
-  return relative.string();
+  return (starts_at_home(relative) ? "." / relative : relative).string();
+}
+
+// Replaces a leading ~ or $HOME with the operator's home directory.
+fs::path with_home(const fs::path& path,
+                   PathOn host,
+                   const base::Yaml& yaml,
+                   const Source& source) {
+  if (!starts_at_home(path)) return path;
+  const auto first = *path.begin();
+  const auto& environment = source.variables.environment;
+  const auto home = environment ? environment("HOME").value_or("") : "";
+  if (host == PathOn::this_machine && !home.empty() && (first == "~" || first == "$HOME"))
+    return home + path.native().substr(first.native().size());
+  yaml.add_problem(fmt::format("cannot tell which directory '{}' is", first.string()),
+                   fmt::format("write the full path, or ./{} for that name", first.string()));
+  return path;
 }
 
 void reject_leading_dash(const base::Yaml& yaml, const std::string& text) {
@@ -126,9 +147,9 @@ Codec<std::vector<std::string>> texts_value() {
           }};
 }
 
-Codec<fs::path> path_value() {
+Codec<fs::path> path_value(PathOn host) {
   return {schema_of("string"),
-          [](fs::path& value, const base::Yaml& yaml, Source& source) {
+          [host](fs::path& value, const base::Yaml& yaml, Source& source) {
             const auto text = source.text(yaml);
             if (text.empty()) {
               if (yaml.kind() == base::Yaml::Kind::scalar)
@@ -140,7 +161,7 @@ Codec<fs::path> path_value() {
                                "download the file and specify its path");
               return;
             }
-            value = (source.directory / text).lexically_normal();
+            value = (source.directory / with_home(text, host, yaml, source)).lexically_normal();
           },
           [](const fs::path& value, const fs::path& directory) {
             return escaped_text(written_path(value, directory));

@@ -26,9 +26,11 @@ Codec<std::string> text_value();
 Codec<std::string> argument_value();  // a command argument; must not start with '-'
 Codec<std::vector<std::string>> texts_value();
 Codec<std::string> url_value();  // http or https, without a password
+// A leading ~ is expanded only on this machine, because a node's home directory is unknown.
+enum class PathOn { this_machine, node };
 // Returns a codec for a file path. Reading makes the path absolute. Writing makes it relative again
 // if it is inside the plan's directory.
-Codec<fs::path> path_value();
+Codec<fs::path> path_value(PathOn host = PathOn::this_machine);
 Codec<Address> address_value();  // "host:port", {host: …, port: …}, or only the port
 Codec<base::nanoseconds> duration_value();
 Codec<std::uint64_t> size_value();  // bytes, as in a server config: "512MiB", "2G"

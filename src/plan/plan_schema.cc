@@ -90,7 +90,7 @@ const MapSchema<Discovery>& discovery_map() {
       key<D>("compose", &D::project, argument_value(), "Compose project that runs the servers"),
       key<D>("containers", &D::containers, texts_value(), "Containers that run the servers"),
       key<D>("podman", &D::podman, flag_value(), "Use Podman instead of Docker"),
-      key<D>("socket", &D::socket, path_value(), "Container runtime socket"),
+      key<D>("socket", &D::socket, path_value(PathOn::node), "Container runtime socket"),
       key<D>(
           "statefulset", &D::stateful_set, argument_value(), "StatefulSet that runs the servers"),
       key<D>("namespace", &D::name_space, argument_value(), "Namespace of the StatefulSet"),

@@ -306,7 +306,8 @@ TEST_SUITE("manual") {
     std::set<std::string> done;
     check_reference(
         "plan.md",
-        "# Plan keys\n\nPaths are relative to the plan file. A value may contain "
+        "# Plan keys\n\nPaths are relative to the plan file, and those on this machine may start "
+        "with `~/`. A value may contain "
         "environment variables as `${VARIABLE}`, and node values may contain `{node}`.\n"
         "To use them literally, write `$${VARIABLE}` and `{{node}}`.\n" +
             plan_sections("", plan::plan_schema(), done));

@@ -40,6 +40,30 @@ TEST_SUITE("plan: plan reader") {
           std::string::npos);
   }
 
+  TEST_CASE("~ is the operator's home directory, and an error where it is ambiguous") {
+    const auto read_with = [](const std::string& text) {
+      const auto at_home = [](const std::string&) {
+        return std::optional<std::string>("/home/ann");
+      };
+      base::Problems problems;
+      const auto plan = plan::parse_plan("/cluster/plan.yaml", text, problems, at_home);
+      if (!plan) return base::to_text(problems);
+      const auto again = plan::parse_plan(plan->file, plan::write_plan(*plan), problems, at_home);
+      REQUIRE(again);
+      CHECK(again->release == plan->release);
+      return plan->release.binary.string();
+    };
+    const auto binary_in = [&](const std::string& directory) {
+      return read_with(with("releases/{release.version}", directory));
+    };
+    CHECK(binary_in("~/bin") == "/home/ann/bin/nats-server");
+    CHECK(binary_in("$HOME/bin") == "/home/ann/bin/nats-server");
+    CHECK(binary_in("./~") == "/cluster/~/nats-server");
+    CHECK(binary_in("~bob").find("cannot tell which directory '~bob' is") != std::string::npos);
+    CHECK(read_with(with("name: B,", "name: B, pid_file: ~/pid,")).find("pid_file: cannot tell") !=
+          std::string::npos);
+  }
+
   TEST_CASE("a valid plan is read completely") {
     const auto [plan, problems] = read(kRight);
     REQUIRE_MESSAGE(plan, problems);
