@@ -47,7 +47,7 @@ class Endpoints {
     if (const auto certificate = base::read_or_empty(options_.certificate);
         !options_.certificate.empty() && (!webhook_ || certificate != certificate_)) {
       webhook_.reset();
-      webhook_ = TRY(web::HttpServer::start({{options_.listen, kWebhookPort},
+      webhook_ = TRY(web::HttpServer::start({{options_.listen, options_.webhook_port},
                                              options_.certificate,
                                              options_.key,
                                              kMaxReviewBytes,
@@ -139,6 +139,7 @@ std::vector<std::string> arguments_for_runs(const std::vector<std::string>& argu
   static const std::vector<std::string> own = {"--listen",
                                                "--webhook-cert",
                                                "--webhook-key",
+                                               "--webhook-port",
                                                "--eviction-timeout",
                                                "--leader-elect",
                                                "--output"};

@@ -16,6 +16,7 @@ struct ControllerOptions {
   std::string listen;       // address for metrics and the webhook; empty disables both
   std::string certificate;  // PEM file for the webhook; empty disables the webhook
   std::string key;
+  int webhook_port = kWebhookPort;
   std::string eviction_timeout = "10m";
   std::string lease;  // name of the Lease and the Deployment; empty disables leader election
 };

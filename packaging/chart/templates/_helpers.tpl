@@ -37,3 +37,6 @@ metadata:
   name: {{ include "natsctl.fullname" . }}.{{ .Release.Namespace }}
   labels: {{- include "natsctl.labels" . | nindent 4 }}
 {{- end }}
+
+{{- /* `helm upgrade --reuse-values` may leave the value unset. */}}
+{{- define "natsctl.webhookPort" }}{{ .Values.webhook.port | default 8443 | int }}{{ end }}

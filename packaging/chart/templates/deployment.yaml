@@ -44,7 +44,8 @@ spec:
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         args: [controller, --listen, $(POD_IP), --leader-elect, {{ include "natsctl.fullname" . }}
           {{- if .Values.webhook.enabled }},
-          --webhook-cert, /webhook/tls.crt, --webhook-key, /webhook/tls.key, --eviction-timeout, {{ .Values.webhook.evictionTimeout }}
+          --webhook-cert, /webhook/tls.crt, --webhook-key, /webhook/tls.key, --eviction-timeout, {{ .Values.webhook.evictionTimeout }},
+          --webhook-port, {{ include "natsctl.webhookPort" . | quote }}
           {{- end }}
           {{- range .Values.extraArgs }}, {{ quote . }}{{ end }}]
         env:
@@ -57,7 +58,7 @@ spec:
         {{- range .Values.env }}
         - {{ toJson . }}
         {{- end }}
-        ports: [{ name: metrics, containerPort: 8080 }, { name: webhook, containerPort: 8443 }]
+        ports: [{ name: metrics, containerPort: 8080 }, { name: webhook, containerPort: {{ include "natsctl.webhookPort" . }} }]
         readinessProbe: { httpGet: { path: /healthz, port: metrics }, periodSeconds: 5, timeoutSeconds: 5 }
         livenessProbe: { httpGet: { path: /healthz, port: metrics }, periodSeconds: 30, timeoutSeconds: 5 }
         resources: {{ toJson .Values.resources }}

@@ -6,6 +6,6 @@ spec:
   podSelector: { matchLabels: {{ include "natsctl.selectorLabels" . | fromYaml | toJson }} }
   policyTypes: [Ingress]
   ingress:
-  - { ports: [{ port: 8443 }], from: {{ toJson .Values.networkPolicy.webhookFrom }} }
+  - { ports: [{ port: {{ include "natsctl.webhookPort" . }} }], from: {{ toJson .Values.networkPolicy.webhookFrom }} }
   - { ports: [{ port: 8080 }], from: {{ toJson .Values.networkPolicy.metricsFrom }} }
 {{- end }}

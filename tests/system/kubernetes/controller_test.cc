@@ -309,7 +309,8 @@ class Served : public kubernetes::HelmRelease {
          "--timeout=2m",
          "--set=serviceAccount.name=natsctl-controller",
          "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
-         eviction_timeout == "10m" ? "--set=statefulSets=null" : "--set=statefulSets={nats}",
+         eviction_timeout == "10m" ? "--set=statefulSets=null"
+                                   : "--set=statefulSets={nats},webhook.port=10250",
          "--set=image.repository=localhost/natsctl,webhook.evictionTimeout=" + eviction_timeout});
     REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
     CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
