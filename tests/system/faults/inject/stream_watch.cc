@@ -49,7 +49,7 @@ void StreamWatch::watch(const plan::Node& node,
                         const std::string& name,
                         const std::stop_token& stop) {
   const auto& account = sandbox_.accounts.at(name);
-  const auto inbox = net::new_inbox() + ".";
+  const auto inbox = "_INBOX.watch-" + node.name + ".";
   const auto on_response = [this, name, inbox](const net::Message& response) {
     if (is_from_leader(response))
       record_response(name + "/" + response.subject.substr(inbox.size()));
