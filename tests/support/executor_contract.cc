@@ -363,6 +363,7 @@ const std::vector<ContractTest>& executor_contract() {
 
 void check_owner_still_works(TestHost& host, const std::vector<OwnerEvent>& events) {
   host.start_foreign();
+  REQUIRE(host.executor->begin_change());
   begin_restart(host, activate_new(host), Signal::lame_duck);
   auto server = started(host);
   host.until_listening();

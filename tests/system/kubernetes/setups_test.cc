@@ -254,6 +254,7 @@ spec:
   TEST_CASE("a Pod is replaced only when the previous one has been ready for minReadySeconds") {
     const kubernetes::HelmRelease release(
         {.values = "config: { cluster: { replicas: 2 }, jetstream: { enabled: false } }"});
+    release.allow("rbac.yml");
     release.lab.kubectl(
         {"patch", "statefulset", "nats", "-p", R"({"spec":{"minReadySeconds":40}})"});
     const auto done = release.natsctl(release.upgrade_command());
