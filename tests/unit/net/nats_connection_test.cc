@@ -71,11 +71,13 @@ TEST_SUITE("net: NATS connections") {
   }
 
   TEST_CASE("a server's reason for refusing a connection is reported") {
-    const RealServer real("max_connections: 1");
+    // The server checks this limit after CONNECT. For its own limit, it may close before libnats writes.
+    const RealServer real(
+        "no_auth_user: a, accounts { A { users: [{ user: a }], limits { max_connections: 1 } } }");
     const auto first = net::NatsConnection::open(real.settings);
     REQUIRE(first);
     const auto error = real.find_error();
-    CHECK_MESSAGE(error.find("maximum connections exceeded") != std::string::npos, error);
+    CHECK_MESSAGE(error.find("active connections exceeded") != std::string::npos, error);
   }
 
   TEST_CASE("a subject with whitespace is not sent") {
