@@ -6,6 +6,8 @@
 #include "tests/support/at_each_step.h"
 #include "tests/system/containers/container_cluster.h"
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -34,8 +36,11 @@ hooks: {{ after_node: ['printenv DOCKER_CONTEXT >>{0}/hooks'] }}
     auto& engine = cluster.engine();
     std::string state = engine.get("/containers/json?all=1").items().size() == 3 ? "" : "more ";
     for (const auto& name : containers::ContainerCluster::kNames) {
-      state += engine.inspect(containers::ContainerCluster::container_of(name)).dump() +
-               base::read_or_empty(cluster.natsctl.dir() / (name + ".conf"));
+      auto container = engine.inspect(containers::ContainerCluster::container_of(name));
+      auto mounts = container["Mounts"].items();  // Docker lists them in a random order
+      std::ranges::sort(mounts, {}, [](const auto& mount) { return mount["Destination"].text(); });
+      container.set("Mounts", mounts);
+      state += container.dump() + base::read_or_empty(cluster.natsctl.dir() / (name + ".conf"));
     }
     return state + fmt::format("{}", fmt::join(engine.notes(), " "));
   }
