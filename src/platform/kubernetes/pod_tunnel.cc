@@ -50,8 +50,10 @@ class PodTunnel final : public net::Tunnel {
       return Error(ErrorCode::refused, fmt::format("Pod {} is not running", spec_.pod));
     if (upgrade == Upgrade::spdy && socket.error().code == ErrorCode::protocol) {
       auto second = forward(Upgrade::websocket);
-      if (is_answered(second)) upgrade_ = Upgrade::websocket;
-      if (is_answered(second)) return second;
+      if (is_answered(second)) {
+        upgrade_ = Upgrade::websocket;
+        return second;
+      }
       if (second.error().code == ErrorCode::invalid) {
         return Error(ErrorCode::invalid,
                      "missing Kubernetes permission `get pods/portforward`, which a gateway that "
