@@ -10,8 +10,8 @@
 
 namespace net {
 
-// Keeps polling loops from turning a rejected login into a stream of attempts, which floods the
-// servers' logs and can lock an account. A login may be rejected twice. After that, the wait before the
+// Keeps polling loops from retrying rejected credentials constantly, which floods the servers' logs
+// and can lock an account. The first two rejections cause no delay. After that, the wait before the
 // next attempt starts at one second and doubles, up to about nine minutes. Thread-safe.
 class LoginBackoff {
  public:

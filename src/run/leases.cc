@@ -208,7 +208,7 @@ Result<void> Leases::renew() {
       continue;
 
     renewed_ = now;
-    // A renewal that natsctl has slept through says nothing about the present.
+    // If natsctl was suspended during the renewal, the lease may have been taken over since.
     confirmed_ = clock_.wall() - now < kRenewInterval ? clock_.wall() : now;
     publish_fences();
     const auto failed = std::ranges::find_if(copies_, [](auto& copy) { return !copy.revision; });
