@@ -13,10 +13,10 @@ steps:
   - keep-config                                                    # records each server's state and backs up its files
   - add-temp-node: { when: restart, only_for: system-account, gate: access-joined }
   - backup-streams: { when: restart }                              # only with policy.jetstream.backup
-  - add-replicas: { when: restart }                                # keeps R1 and R2 streams online
   - reload-config: { when: together, gate: config-loaded }         # a route password must change on all servers at once
   - each-node:
       - reload-config: { when: reload, gate: config-loaded }
+      - add-replicas: { when: restart }                            # keeps the server's R1 and R2 streams online
       - wait: { when: restart, gate: safe-to-stop }
       - step-down: { when: restart }
       - move-clients: { when: restart }
@@ -28,6 +28,7 @@ steps:
       - wait: { when: restart, gate: jetstream-healthy }
       - compare-interest                                           # checks that subscriptions reach every server
       - analyze-canary                                             # compares applications on changed and unchanged servers
+      - restore-replicas: { when: restart }                        # of the server's R1 streams
   - restore-replicas: { when: restart }
   - remove-temp-node: { when: restart, only_for: system-account, gate: access-removed }
   - compare-interest

@@ -13,8 +13,8 @@ steps:
   - add-temp-node: { gate: temp-node-joined }
   - backup-streams                                                 # only with policy.jetstream.backup
   - verify-content                                                 # only with policy.jetstream.verify_content
-  - add-replicas                                                   # keeps R1 and R2 streams online
   - each-node:
+      - add-replicas                                               # keeps the server's R1 and R2 streams online
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
       - move-clients                                               # in batches, while the server is still running
@@ -26,6 +26,7 @@ steps:
       - wait: { gate: jetstream-healthy, when: jetstream }         # a failure pauses the run without a rollback
       - compare-interest                                           # checks that subscriptions reach every server
       - analyze-canary                                             # compares applications on changed and unchanged servers
+      - restore-replicas                                           # of the server's R1 streams
   - verify-content
   - restore-replicas
   - remove-temp-node: { gate: cluster-healthy }

@@ -7,6 +7,7 @@
 #include "actions/jetstream/replica_conflicts.h"
 #include "actions/jetstream/replicas.h"
 #include "actions/jetstream/scaling.h"
+#include "actions/jetstream/scaling_turn.h"
 #include "cluster/damage.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/replication.h"
@@ -18,8 +19,8 @@
 
 #include <fmt/core.h>
 
-// add-replicas and restore-replicas: scale R1 and R2 streams and consumers to R3 while the servers
-// restart. cluster/replication.h selects them.
+// add-replicas and restore-replicas: scale R1 and R2 streams and consumers to R3 while their servers
+// restart. cluster/replication.h selects them, and scaling_turn.h those of a server's own step.
 namespace actions {
 
 namespace {
@@ -46,8 +47,16 @@ const findings::Kind kScalingReset(
 
 // Groups that remain in context.scaled are listed in the run summary.
 Result<void> try_restore_replicas(Context& context) {
-  return run_best_effort(
-      context, {.failure = kNotRestored, .attempt = [&] { return restore_groups(context); }});
+  const auto restore = [&] {
+    return is_partial_restore(context)
+               ? restore_groups(context, groups_to_restore(context), IfMoved::keep_scaled)
+               : restore_groups(context);
+  };
+  return run_best_effort(context, {.failure = kNotRestored, .attempt = restore});
+}
+
+Result<ActionStatus> has_nothing_to_restore(Context& context) {
+  return groups_to_restore(context).empty() ? ActionStatus::yes : ActionStatus::no;
 }
 
 // ---- add-replicas
@@ -183,11 +192,31 @@ Result<Failures> scale_up(Context& context) {
     return Failures();
   }
 
-  const auto candidates = find_candidates(context, now);
+  const auto candidates = candidates_of_step(context, find_candidates(context, now));
+  // The application may have reset a stream that an earlier step scaled.
+  const auto reset = find_reset_groups(context.scaled, now, context.step.node);
+  std::erase_if(context.scaled, [&](const auto& one) { return reset.contains(one.first); });
   auto failures = TRY(record_candidates(context, candidates));
-  const auto keys = without_failed(context, keys_of(context.scaled), failures);
+  const auto keys = without_failed(context, recorded_groups_of_step(context, now), failures);
+  if (!keys.empty() && (!reset.empty() || follows_restore(context)))
+    TRY(wait_for_publishers(context));
   failures.merge(TRY(scale_recorded(context, keys, cluster::total_of(candidates))));
   return failures;
+}
+
+// Does not wait for monitoring. If the server's streams are unknown, the action does.
+Result<ActionStatus> has_nothing_to_scale(Context& context) {
+  if (!context.step.is_of_member()) return ActionStatus::no;
+  const auto now = context.poller.fetch();
+  const auto* sample = now.find(context.step.node);
+  if (sample == nullptr || !sample->varz) return ActionStatus::no;
+  if (!cluster::has_jetstream(*sample)) return ActionStatus::yes;
+  if (!sample->jetstream || sample->jetstream->jsz.disabled) return ActionStatus::no;
+  const auto candidates = cluster::replication_candidates(
+      context.plan, now, context.before, {.short_outages = context.steps->short_outages});
+  const bool has_work = !candidates_of_step(context, candidates).empty() ||
+                        !recorded_groups_of_step(context, now).empty();
+  return has_work ? ActionStatus::no : ActionStatus::yes;
 }
 
 // The versions that run now may rule out what was safe at the start. The gate before the stop then
@@ -257,7 +286,8 @@ Result<Failures> add_complete_replicas(Context& context) {
     TRY(wait_for_publishers(context));
     failures = TRY(scale_up(context));
   }
-  if (const auto kept = without_failed(context, keys_of(context.scaled), failures); !kept.empty())
+  const auto recorded = recorded_groups_of_step(context, context.poller.cached());
+  if (const auto kept = without_failed(context, recorded, failures); !kept.empty())
     context.add_note("scaled to R3: " + name_groups(kept));
   return failures;
 }
@@ -346,12 +376,14 @@ Result<void> scale_reset_groups(Context& context) {
 
 Action add_replicas() {
   return {.name = "add-replicas",
+          .probe = has_nothing_to_scale,
           .apply = [](Context& context) { return try_to_scale(context, add_complete_replicas); },
           .manual_commands = commands_that_add_replicas};
 }
 
 Action restore_replicas() {
   return {.name = "restore-replicas",
+          .probe = has_nothing_to_restore,
           .apply = try_restore_replicas,
           .manual_commands = commands_that_restore_replicas};
 }

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "rules/changes.h"
+#include "rules/scaling.h"
 
 #include <algorithm>
 
@@ -40,14 +41,6 @@ Releases running_releases(const Snapshot& now) {
     if (has_jetstream(sample)) releases.insert(sample.varz->version);
   }
   return releases;
-}
-
-bool recovers_earlier_replica_count(const Releases& releases) {
-  return any_version_is_missing(releases, rules::kSnapshotAfterUpdate) ||
-         any_version_is_between(
-             releases, rules::kNoSnapshotAfterUpdate211, rules::kRecoversFinalCount211) ||
-         any_version_is_between(
-             releases, rules::kNoSnapshotAfterUpdate212, rules::kRecoversFinalCount212);
 }
 
 // Returns the bytes that the servers count for a replica when they place it.
@@ -145,7 +138,7 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
 
   // An in-memory R1 stream is scaled despite this defect, because a restart would lose its data.
   if ((replicas == 1 && stream.config.storage == "memory") ||
-      !recovers_earlier_replica_count(running_))
+      !rules::recovers_earlier_replica_count(running_))
     return {};
   // An R1 replica becomes leader without an election.
   return replicas == 1

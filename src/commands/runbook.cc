@@ -23,6 +23,7 @@
 #include "platform/runbook.h"
 #include "platform/runbook_sudo.h"
 #include "playbook/runbook.h"
+#include "playbook/scaling_window.h"
 #include "rules/changes.h"
 #include "rules/evaluate_rules.h"
 #include "rules/release_path.h"
@@ -279,8 +280,10 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto [opened, failure] = open_session(settings, source);
   if (!opened) return failure;
   if (needs_monitoring_proxy(*opened)) return refuse_unmonitored(*opened);
-  const auto playbook = load_playbook(opened->plan);
+  auto playbook = load_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
+  // The commands take no meta group snapshots, so each further scaling would be a risk.
+  playbook = playbook::scale_for_whole_run(*playbook);
 
   opened->is_for_runbook = true;
   const auto review = review_cluster(*opened, *playbook);

@@ -15,6 +15,7 @@
 #include "playbook/reload.h"
 #include "playbook/render.h"
 #include "playbook/replacement.h"
+#include "playbook/scaling_window.h"
 #include "run/approval.h"
 #include "run/next_steps.h"
 
@@ -90,10 +91,26 @@ std::string temporary_changes(const plan::Plan& plan,
   return base::join(changes, "; ");
 }
 
-std::string describe_rejected_requests(const Texts& scaled) {
+std::string describe_rejected_requests(const playbook::Preview& preview,
+                                       const cluster::Snapshot& now,
+                                       const Texts& scaled) {
   if (scaled.empty()) return {};
-  return fmt::format("requests to create {} again, until the run ends (error 10058)",
-                     scaled.size() == 1 ? "it" : "them");
+  const bool is_one = scaled.size() == 1;
+  const auto groups = cluster::shared_raft_groups(now);
+  const auto has_two_replicas = [&](const auto& entry) {
+    return entry.second.expected_replicas() == 2 && base::contains(scaled, entry.second.path());
+  };
+  const auto with_two = std::ranges::count_if(*groups, has_two_replicas);
+
+  std::string window = "until the run ends";
+  if (playbook::scales_per_server(preview.steps) && with_two < std::ssize(scaled)) {
+    window = fmt::format("for about {} in {} server's turn{}",
+                         playbook::format_estimate(playbook::longest_scaling(preview)),
+                         is_one ? "its" : "each",
+                         with_two > 0 ? "; R2 " + window : "");
+  }
+  return fmt::format(
+      "requests to create {} again (error 10058), {}", is_one ? "it" : "them", window);
 }
 
 std::string describe_expected_outage(const playbook::Steps& steps, const Texts& names) {
@@ -276,7 +293,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("clients", describe_drains(preview.forecast), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
-         row("rejected", describe_rejected_requests(details.kept_online), terminal) +
+         row("rejected", describe_rejected_requests(preview, now, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          rows("hosts", details.host_changes, kMaxHostChanges, terminal) +
          row("caution", details.caution, terminal);
@@ -449,6 +466,7 @@ std::string overview_of_reload(const plan::Plan& plan,
              followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),
              terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
+         row("rejected", describe_rejected_requests(preview, now, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          row("undo",
              source.empty()        ? "restore the previous config yourself, and reload again"

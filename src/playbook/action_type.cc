@@ -44,13 +44,16 @@ const std::vector<ActionType>& action_types() {
       {.name = "add-replicas",
        .meaning =
            "scales the streams and consumers selected by `policy.jetstream.keep_online` to three "
-           "replicas and waits for the new replicas to catch up; skipped if none are selected",
+           "replicas and waits for the new replicas to catch up; skipped if none are selected; in "
+           "`each-node`, scales only those of the node, unless the versions rule out scaling while "
+           "they are mixed, in which case it runs once before the first node",
        .effect = adds_replicas,
        .undo = "restore-replicas"},
       {.name = "restore-replicas",
        .meaning = "restores the original replica count and placement of scaled-up streams and "
                   "consumers, unless someone else has changed the count; an active consumer may "
-                  "stay on its current server",
+                  "stay on its current server; in `each-node`, leaves to a later restore-replicas "
+                  "step whatever another node's restart may need",
        .effect = restores_replicas},
       {.name = "remove-peers",
        .meaning = "removes the permanently lost servers listed in `peers` from the JetStream meta "

@@ -9,6 +9,7 @@
 #include "playbook/node_order.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
+#include "playbook/scaling_window.h"
 #include "playbook/temp_node_choice.h"
 
 #include <algorithm>
@@ -288,7 +289,8 @@ Steps compile(const Plan& plan,
               const Playbook& playbook,
               const plan::ClusterView& view,
               Temp temp) {
-  return StepListBuilder(plan, playbook, view, temp).build();
+  const auto used = can_scale_per_server(plan, view) ? playbook : scale_for_whole_run(playbook);
+  return StepListBuilder(plan, used, view, temp).build();
 }
 
 }  // namespace playbook

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "playbook/playbook.h"
+#include "playbook/scaling_window.h"
 #include "rules/changes.h"
 
 #include <algorithm>
@@ -27,6 +28,7 @@ constexpr nanoseconds kTimePerGroup = 5ms;  // to reopen, elect, scale or verify
 constexpr nanoseconds kRepeatedElection = 3s;
 // Among 50 streams with publishers, a few always repeat their election (measured on 2.12.15).
 constexpr nanoseconds kRepeatedStreamElections = 9s;
+constexpr nanoseconds kMetaSnapshotTime = 1s;  // after each scaling, the meta leadership moves
 // Before 2.11, each round returns half of the leaders to their server.
 constexpr nanoseconds kLeaderRound = 1s;
 // To write the index at a shutdown, and to load it. Measured with five million subjects on 2.14.5.
@@ -50,6 +52,17 @@ nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
 int leader_rounds(const std::string& version, std::size_t groups) {
   return rules::kPreferredLeader.is_missing_in(version) ? static_cast<int>(std::bit_width(groups))
                                                         : 1;
+}
+
+// Returns how many steps with the step's effect share the scaling, or 0 if it is not one of them.
+// Assumes that the streams are spread over the first servers.
+int share_of_scaling(const Steps& steps, const plan::Replication& replication, const Step& step) {
+  if (!step.is_of_member()) return scales_per_server(steps) ? 0 : 1;
+  const auto members = members_of(steps);
+  const auto servers = std::min(std::ssize(members), std::ssize(replication.names));
+  return std::ranges::find(members, step.node) - members.begin() < servers
+             ? static_cast<int>(servers)
+             : 0;
 }
 
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.
@@ -155,6 +168,13 @@ Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::Cluste
     const auto& type = step.type();
     auto duration =
         type.duration + soak_time(step) + size_dependent_time(plan, view, step, version);
+    const int share = type.changes_replicas() ? share_of_scaling(steps, view.replication, step) : 1;
+    if (share == 0) {
+      result.durations[step.id] = {};
+      continue;
+    }
+    duration /= share;
+    if (type.changes_replicas() && step.is_of_member()) duration += kMetaSnapshotTime;
     if (type.restarts_member()) version = plan.release.version;
     if (type.effect == Effect::balances_clients) duration += rebalance_time(plan, steps, view);
 

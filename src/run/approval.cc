@@ -36,7 +36,7 @@ std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
   for (const auto& step : state.steps.list) {
     const auto& type = step.type();
     if (state.done.contains(step.id) && plan.is_member(step.node) && type.changes() &&
-        type.effect != playbook::Effect::stages_release)
+        type.effect != playbook::Effect::stages_release && !type.changes_replicas())
       node = step.node;
   }
   return state.approved.contains(node) ? std::string() : node;

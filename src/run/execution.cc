@@ -271,8 +271,8 @@ std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
 // replicas.
 bool Execution::has_reset_groups(const Step& step) const {
   const auto phase = state().phase_of(step.node);
-  if (state().scaled.empty() || !step.is_of_member() || is_changed(phase) ||
-      phase == NodePhase::recovering)
+  if (state().scaled.empty() || !step.is_of_member() || step.type().changes_replicas() ||
+      is_changed(phase) || phase == NodePhase::recovering)
     return false;
   const auto now = context.poller.cached();
   const auto is_complete = [&](const plan::Node& node) {

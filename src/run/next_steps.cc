@@ -89,8 +89,8 @@ std::vector<Step> verifying_steps(const RunState& state, const std::string& node
   for (const auto& step : state.steps.list) {
     if (step.node != node) continue;
     const auto effect = step.type().effect;
-    if (has_restarted &&
-        (effect == Effect::moves_leaders || (effect == Effect::none && compares_data(step))))
+    if (has_restarted && (effect == Effect::moves_leaders || effect == Effect::restores_replicas ||
+                          (effect == Effect::none && compares_data(step))))
       steps.push_back(as_undo(step));
     has_restarted = has_restarted || step.type().restarts_member();
   }
@@ -104,10 +104,11 @@ std::vector<Step> undo_steps(const RunState& state) {
   for (const auto& step : state.steps.list) {
     const auto& action = step.type().undo.empty() ? step.action : step.type().undo;
     if (std::erase(open, action) == 0) continue;
+    const auto node = step.type().changes_replicas() ? std::string() : step.node;
     steps.insert(steps.begin(),
-                 as_undo({.id = playbook::step_id(step.node, action),
+                 as_undo({.id = playbook::step_id(node, action),
                           .action = action,
-                          .node = step.node,
+                          .node = node,
                           .args = step.args}));
   }
   return steps;

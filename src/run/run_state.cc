@@ -19,13 +19,15 @@ namespace run {
 namespace {
 
 constexpr const char* kNoDataLost = "no-stream-data-lost";
+constexpr const char* kRestoreReplicas = "restore-replicas";
 
 using playbook::Step;
 
 // Returns the phase that a member has reached when this step begins.
 NodePhase phase_during(const playbook::ActionType& type) {
   using enum playbook::Effect;
-  if (!type.changes() || type.effect == stages_release) return NodePhase::pending;
+  if (!type.changes() || type.effect == stages_release || type.changes_replicas())
+    return NodePhase::pending;
   if (type.effect == selects_release || type.effect == reloads_config) return NodePhase::activated;
   return type.restarts_member() ? NodePhase::restarting : NodePhase::preparing;
 }
@@ -105,7 +107,11 @@ struct Transition {
     state.steps.list = playbook::apply_node_order(state.steps.list, changed.order);
   }
 
-  void operator()(const ReplicasRecorded& recorded) const { state.scaled = recorded.scaled; }
+  void operator()(const ReplicasRecorded& recorded) const {
+    state.scaled = recorded.scaled;
+    if (!state.scaled.empty() && !base::contains(state.undo, kRestoreReplicas))
+      state.undo.emplace_back(kRestoreReplicas);
+  }
 
   void operator()(const LossRecorded& loss) const { state.newly_lost_messages = loss.lost; }
 
@@ -141,8 +147,13 @@ struct Transition {
     if (event.step.find("/rebalance-clients") != std::string::npos) state.balance = event.text;
 
     const auto* step = state.find(event.step);
-    if (step == nullptr) return mark_undone(event.step.substr(event.step.rfind('/') + 1));
-    std::erase(state.undo, step->action);
+    const auto action =
+        step == nullptr ? event.step.substr(event.step.rfind('/') + 1) : step->action;
+    // A server's own step restores only that server's streams.
+    const bool is_partial =
+        action == kRestoreReplicas && !event.node.empty() && !state.scaled.empty();
+    if (step == nullptr) return is_partial ? void() : mark_undone(action);
+    if (!is_partial) std::erase(state.undo, action);
     // Retiring a server and moving replicas cannot be undone once complete.
     if (step->type().effect == playbook::Effect::retires_server ||
         step->type().effect == playbook::Effect::moves_replicas)
@@ -280,7 +291,8 @@ struct Transition {
   void mark_undone(const std::string& undo) const {
     if (std::erase(state.undo, undo) == 0) return;
     for (const auto& step : state.steps.list) {
-      if (step.type().undo == undo) state.done.erase(step.id);
+      if (step.type().undo == undo && !is_changed(state.phase_of(step.node)))
+        state.done.erase(step.id);
     }
   }
 

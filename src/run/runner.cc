@@ -368,7 +368,8 @@ StepResult Runner::execute(const Step& step) {
     cached_facts.emplace();
   }
 
-  const bool changes_member = step.type().changes() && step.is_of_member();
+  const bool changes_member =
+      step.type().changes() && step.is_of_member() && !step.type().changes_replicas();
   const auto phase = state().phase_of(step.node);
   if (changes_member && phase == NodePhase::pending) {
     TRY(run_.run_with_retries(

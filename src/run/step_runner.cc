@@ -263,7 +263,11 @@ StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& 
     TRY(recorder_.record(
         {.step = step.id, .node = step.node, .text = "already applied", .data = StepSkipped{}}));
   } else {
+    const bool scales_in_turn = step.type().changes_replicas() && step.is_of_member();
+    if (step.type().effect == playbook::Effect::adds_replicas && scales_in_turn)
+      TRY(wait_for_other_nodes(step, {}, stop));
     auto applied = action->apply(context);
+    if (scales_in_turn) last_change_ = context_.clock.now();
     attempt_.verdict = std::move(context.verdict);
     attempt_.started = context.started;
     return applied;
@@ -566,7 +570,9 @@ StepResult StepRunner::apply_and_wait(const playbook::Step& step, const std::sto
   attempt_ = {};
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
-  if (step.type().needs_leases() && !step.type().changes_only_files())
+  // Most servers have no stream to scale, which must not prolong their gates.
+  if (step.type().needs_leases() && !step.type().changes_only_files() &&
+      !(step.type().changes_replicas() && step.is_of_member()))
     last_change_ = context_.clock.now();
   if (!applied) platform::invalidate_cached_facts();
   if (applied) applied = wait_at_own_gate(step, stop);

@@ -114,7 +114,7 @@ expect not output 'scaled to R3'
 
 TEST_CASE(
     "memory streams and the busiest streams are scaled first, and a run keeps its selection") {
-  Tenants tenants(110);
+  Tenants tenants(110, "from=2.10.29 to=2.11.17");  // these versions are scaled all at once
   tenants.play(R"(
 stream CACHE on=A account=T99 storage=memory messages=1
 stream BUSY on=A account=T99 messages=5000

@@ -149,15 +149,33 @@ Result<void> check_no_member_is_down(Context& context) {
 }
 
 // Compares the replicas of scaled-up streams before scaling down deletes the added ones.
-Result<Failures> compare_grown_streams(Context& context) {
+Result<Failures> compare_grown_streams(Context& context, const GroupKeys& keys) {
   std::map<std::string, std::string> survivors;
-  for (const auto& [key, original] : context.scaled) {
+  for (const auto& key : keys) {
+    const auto& original = context.scaled.at(key);
     if (original.has_grown() && original.group.consumer.empty()) survivors[key] = original.leader;
   }
   auto damaged = TRY(find_differing_streams(context, survivors, gates::kGracePeriod));
   auto failures = TRY(find_conflicting_streams(context, keys_of(survivors), damaged));
   failures.merge(damaged);
   return failures;
+}
+
+// Removes the groups from `keys` that would end up on another server than their original one, and
+// those that belong to the same scaled stream.
+Result<void> omit_moved_groups(Context& context, GroupKeys& keys) {
+  const auto now = TRY(poll_all_streams(context));
+  GroupKeys moved;
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    const auto scaled = keys.contains(group.stream_key()) ? group.stream_key() : key;
+    if (keys.contains(key) &&
+        (!group.leader() || group.leader()->node != context.scaled.at(scaled).leader))
+      moved.insert(scaled);
+  }
+  std::erase_if(keys, [&](const auto& key) {
+    return moved.contains(key) || moved.contains(context.scaled.at(key).group.stream_key());
+  });
+  return {};
 }
 
 }  // namespace
@@ -274,7 +292,7 @@ Result<Failures> restore_replica_counts(Context& context,
 
   const auto restored = without_failed(context, keys, failures);
   if (!restored.empty()) context.add_note("replica count restored: " + name_groups(restored));
-  // No restart follows, so waiting for a periodic snapshot would gain nothing.
+  // No restart of their server follows, so waiting for a periodic snapshot would gain nothing.
   auto unsafe = TRY(persist_replica_counts(context, restored, {}));
   // Only a crash after scaling up, as in a repair, is known to lose messages.
   std::erase_if(unsafe, [&](const auto& one) { return context.scaled.at(one.first).has_grown(); });
@@ -284,8 +302,8 @@ Result<Failures> restore_replica_counts(Context& context,
   return failures;
 }
 
-Result<Failures> restore_groups(Context& context) {
-  if (context.scaled.empty()) return Failures();
+Result<Failures> restore_groups(Context& context, GroupKeys keys, IfMoved if_moved) {
+  if (keys.empty()) return Failures();
   if (context.step.is_undo()) TRY(check_no_member_is_down(context));
   if (has_shrunk(context.scaled)) TRY(wait_for_publishers(context));
   const auto now = TRY(poll_all_streams(context));
@@ -293,22 +311,28 @@ Result<Failures> restore_groups(Context& context) {
     return Error(ErrorCode::refused, std::move(obstacle));
 
   forget_changed_groups(context, now);
-  auto failures = TRY(compare_grown_streams(context));
-  const auto remaining = [&] { return without_failed(context, keys_of(context.scaled), failures); };
+  std::erase_if(keys, [&](const auto& key) { return !context.scaled.contains(key); });
+  auto failures = TRY(compare_grown_streams(context, keys));
+  const auto remaining = [&] { return without_failed(context, keys, failures); };
 
   note_failures(context,
                 "could not move the leader back to the original server",
                 TRY(return_leaders(context, remaining(), now)));
   failures.merge(TRY(restart_stalled_sources(context, remaining())));
+  if (if_moved == IfMoved::keep_scaled) TRY(omit_moved_groups(context, keys));
 
   auto grown = remaining();
   std::erase_if(grown, [&](const auto& key) { return !context.scaled.at(key).has_grown(); });
   auto shrunk = remaining();
   std::erase_if(shrunk, [&](const auto& key) { return grown.contains(key); });
   failures.merge(TRY(wait_for_replicas(context, grown, context.plan.policy.gates.timeout)));
-  failures = TRY(restore_replica_counts(context, keys_of(context.scaled), now, failures));
+  failures = TRY(restore_replica_counts(context, keys, now, failures));
   failures.merge(TRY(restart_stalled_sources(context, shrunk)));
   return failures;
+}
+
+Result<Failures> restore_groups(Context& context) {
+  return restore_groups(context, keys_of(context.scaled), IfMoved::restore);
 }
 
 }  // namespace actions

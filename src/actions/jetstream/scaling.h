@@ -53,9 +53,15 @@ base::Result<Failures> restore_replica_counts(Context& context,
                                               const cluster::Snapshot& now,
                                               Failures failures);
 
-// Restores the original leader and replica count of every temporarily scaled stream and consumer
-// (Context::scaled). Scales down only while the leader has all messages, and scales up only after
-// giving publishers time to retry (wait_for_publishers()).
+// What to do with a group whose leader is not on its original server.
+enum class IfMoved { restore, keep_scaled };
+
+// Restores the original leader and replica count of the temporarily scaled streams and consumers in
+// `keys`. Scales down only while the leader has all messages, and scales up only after giving
+// publishers time to retry (wait_for_publishers()).
+base::Result<Failures> restore_groups(Context& context, GroupKeys keys, IfMoved if_moved);
+
+// Restores every group in Context::scaled.
 base::Result<Failures> restore_groups(Context& context);
 
 }  // namespace actions

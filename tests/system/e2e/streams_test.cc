@@ -337,6 +337,31 @@ TEST_SUITE("e2e: streams") {
     });
   }
 
+  TEST_CASE("a stream can be declared again before and after the turn of its server") {
+    Shop shop("newest", "newest");
+    shop.add_stream("MEMORY", 1, kInMemory);
+    const auto server = shop.client->leader("MEMORY");
+    const auto config = shop.info("MEMORY")["config"];
+    const auto declare = [&] {
+      Json response;
+      support::eventually("the meta leader responds", [&] {
+        response = shop.client->api("STREAM.CREATE.MEMORY", config);
+        return response.is_object();
+      });
+      return response["error"]["err_code"].integer();
+    };
+    shop.check_online({"MEMORY"}, [&] {
+      shop.kill(fmt::format("before step_started {}/add-replicas", server), shop.restart());
+      CHECK(declare() == 0);
+      shop.kill(fmt::format("before step_started {}/restore-replicas", server), {"resume"});
+      CHECK(declare() == 10058);
+      shop.kill(fmt::format("after step_finished {}/restore-replicas", server), {"resume"});
+      CHECK(declare() == 0);
+      shop.expect(0, {"resume"});
+    });
+    CHECK(shop.client->leader("MEMORY") == server);
+  }
+
   TEST_CASE("a scaled-up mirror keeps receiving, and a stream with a source is not scaled up") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORIGIN", 3);
@@ -351,7 +376,8 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.expect(run::kRefused, shop.restart()).has("can skip a message from its sources"));
     shop.testbed.accept({"stream-offline:COPY"});
     e2e::Traffic traffic(shop.urls, "ORIGIN.live");
-    shop.kill("after step_finished cluster/add-replicas", shop.restart());
+    shop.kill(fmt::format("after step_finished {}/add-replicas", shop.client->leader("MIRROR")),
+              shop.restart());
     traffic.finish();
     CHECK(shop.replicas("COPY") == 1);
     CHECK(shop.replicas("MIRROR") == 3);
@@ -366,7 +392,7 @@ TEST_SUITE("e2e: streams") {
     check_backup_and_restore("2.10", "newest");
   }
 
-  TEST_CASE("a new replica that is missing messages is rebuilt before the first restart") {
+  TEST_CASE("a new replica that is missing messages is rebuilt before its server restarts") {
     int block = 0;
     SUBCASE("the oldest ones, which cannot have expired yet") {
       block = 1;
@@ -378,7 +404,7 @@ TEST_SUITE("e2e: streams") {
     shop.add_stream("ORDERS", 1, R"({"max_age":3600000000000})");
     REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
     const auto original = shop.client->leader("ORDERS");
-    shop.kill("before step_finished cluster/add-replicas", shop.restart());
+    shop.kill(fmt::format("before step_finished {}/add-replicas", original), shop.restart());
     shop.lose_block("ORDERS", original == "D" ? "B" : "D", block);
     {
       // A 2.10 server that restarts right after a scale-up sometimes does not rejoin the group.
@@ -393,7 +419,7 @@ TEST_SUITE("e2e: streams") {
       });
     }
     REQUIRE(shop.lacking() != "0 0 0");
-    shop.kill("after step_finished cluster/add-replicas", {"resume"});
+    shop.kill(fmt::format("after step_finished {}/add-replicas", original), {"resume"});
     CHECK(shop.lacking() == "0 0 0");
     shop.expect(0, {"resume"});
     CHECK(shop.replicas("ORDERS") == 1);
@@ -552,8 +578,13 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
         while (!stop.stop_requested())
           static_cast<void>(worker.request("EVENTS.live", "", std::chrono::seconds(1)));
       });
-      shop.kill("after step_finished cluster/add-replicas", shop.restart());
+      const auto server = shop.info("EVENTS.W0")["cluster"]["leader"].text();
+      shop.kill(fmt::format("after step_finished {}/add-replicas", server), shop.restart());
     }
+    int replicas = 0;
+    for (int i = 0; i < kConsumers; ++i)
+      replicas += static_cast<int>(shop.replicas(fmt::format("EVENTS.W{}", i)));
+    REQUIRE(replicas > kConsumers);
     support::eventually("no replica waits for an acknowledgment", [&] {
       int settled = 0;
       for (const auto* node : {"A", "B", "D"}) {
@@ -566,7 +597,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
           }
         }
       }
-      return settled == 3 * kConsumers;
+      return settled == replicas;
     });
   }
 
