@@ -12,6 +12,7 @@
 #include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
 #include "rules/changes.h"
+#include "cluster/io/list_clients.h"
 
 #include <algorithm>
 #include <condition_variable>
@@ -456,15 +457,11 @@ base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& nod
   const auto expected = std::min(state_->connections_of(node), page_size - 1);
   const auto timeout = kPageTimeout * (1 + expected / kClientsPerSmallPage);
 
-  std::vector<nats::ConnInfo> all;
-  for (;;) {
-    options.set("offset", static_cast<std::int64_t>(all.size()));
-    const auto response = TRY(request(node, MonitoringEndpoint::connz, options, timeout));
-    auto page = TRY(nats::Connz::from_json(response));
-    for (auto& client : page.connections)
-      all.push_back(std::move(client));
-    if (std::ssize(page.connections) < page_size) return all;
-  }
+  const auto fetch_page = [&](std::int64_t offset) -> base::Result<nats::Connz> {
+    options.set("offset", offset);
+    return nats::Connz::from_json(TRY(request(node, MonitoringEndpoint::connz, options, timeout)));
+  };
+  return list_clients(fetch_page, page_size);
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node) const {
