@@ -5,6 +5,7 @@
 #include "base/wait.h"
 #include "cluster/io/fetch_interest.h"
 #include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/list_clients.h"
 #include "cluster/io/system_monitoring_client.h"
 #include "cluster/io/take_sample.h"
 #include "cluster/io/temp_node_monitoring_client.h"
@@ -12,7 +13,6 @@
 #include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
 #include "rules/changes.h"
-#include "cluster/io/list_clients.h"
 
 #include <algorithm>
 #include <condition_variable>
