@@ -4,17 +4,15 @@
 #include "base/contains.h"
 #include "base/json.h"
 #include "base/printable.h"
-#include "base/text.h"
 #include "base/units.h"
 #include "cluster/client_library.h"
+#include "nats/api_subject.h"
 
 #include <array>
 
 namespace canary {
 
 namespace {
-
-constexpr std::string_view kApiPrefix = "$JS.API.";
 
 // Errors that occur in normal operation. Source: nats-server server/errors.json.
 constexpr int kNotFoundStatus = 404;
@@ -31,18 +29,6 @@ std::string sanitized(const std::string& text) {
   return base::printable_line(text.substr(0, kMaxLength));
 }
 
-// "CONSUMER.DURABLE.CREATE.ORDERS.WORKER" has an operation of three tokens, and most others have two.
-void parse_subject(RequestKind& kind, const std::string& subject) {
-  auto tokens = base::split(subject, '.');
-  constexpr std::array kQualifiers = {"DURABLE", "LEADER", "MSG", "PEER"};
-  const std::size_t length = tokens.size() > 2 && base::contains(kQualifiers, tokens[1]) ? 3 : 2;
-  if (tokens.size() > length) {
-    kind.stream = tokens[length];
-    tokens.resize(length);
-  }
-  kind.operation = base::join(tokens, ".");
-}
-
 }  // namespace
 
 std::optional<ApiCall> parse_api_advisory(const std::string& account, std::string_view advisory) {
@@ -50,22 +36,21 @@ std::optional<ApiCall> parse_api_advisory(const std::string& account, std::strin
   if (!parsed) return std::nullopt;
   const auto& json = *parsed;
   const auto time = base::parse_time(json["timestamp"].text());
-  const auto subject = sanitized(json["subject"].text());
+  const auto subject = nats::parse_api_subject(sanitized(json["subject"].text()));
   const auto& client = json["client"];
   const auto name = client["name"].text();
   const auto origin = client["kind"].text();
-  if (!time || !subject.starts_with(kApiPrefix) || name == cluster::kRequestClientName ||
+  if (!time || !subject || name == cluster::kRequestClientName ||
       (origin != "Client" && origin != "Leafnode"))
     return std::nullopt;
 
   ApiCall call{
       .kind = {account,
                sanitized(cluster::application_name({.ip = client["host"].text(), .name = name})),
-               {},
-               {}},
+               subject->operation,
+               subject->stream},
       .server = json["server"].text(),
       .time = *time};
-  parse_subject(call.kind, subject.substr(kApiPrefix.size()));
 
   const auto& text = json["response"].text();
   if (text.find(R"("err_code")") == std::string::npos)

@@ -2,6 +2,7 @@
 #include "cluster/removal_log.h"
 
 #include "base/text.h"
+#include "nats/api_subject.h"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +16,6 @@ namespace {
 
 using base::Json;
 
-constexpr std::string_view kApiPrefix = "$JS.API.";
 constexpr auto kResolution = std::chrono::milliseconds(250);
 constexpr auto kRetention = std::chrono::minutes(30);
 constexpr std::int64_t kMessageNotDeleted = 10057;  // nats-server server/errors.json
@@ -83,18 +83,11 @@ void RemovalLog::add(const std::string& domain,
 void RemovalLog::add_request(const RaftGroupView& account,
                              const Json& advisory,
                              base::WallTime time) {
-  const auto subject = advisory["subject"].text();
+  const auto subject = nats::parse_api_subject(advisory["subject"].text());
   const auto response = Json::parse(advisory["response"].text());
-  if (!subject.starts_with(kApiPrefix) || !response) return;
-  auto words = base::split(subject.substr(kApiPrefix.size()), '.');
-  words.resize(std::max<std::size_t>(words.size(), 4));
-  if (words[1] == "MSG" || words[1] == "DURABLE") {
-    words[1] += "." + words[2];
-    words.erase(words.begin() + 2);
-    words.emplace_back();
-  }
-  const auto operation = words[0] + "." + words[1];
-  const auto stream = account.key() + words[2];
+  if (!subject || !response) return;
+  const auto& operation = subject->operation;
+  const auto stream = account.key() + subject->stream;
   const auto& error = (*response)["error"];
   const bool is_gone = error["code"].integer() == kNotFoundStatus ||
                        error["err_code"].integer() == kMessageNotDeleted;
@@ -110,9 +103,9 @@ void RemovalLog::add_request(const RaftGroupView& account,
     record(stream, Effect::purges, time);
   } else if (operation == "CONSUMER.DELETE" || operation == "CONSUMER.RESET") {
     record(stream, Effect::changes_consumers, time);
-    if (const auto consumer = stream + "/" + words[3]; settings_.contains(consumer))
+    if (const auto consumer = stream + "/" + subject->consumer; settings_.contains(consumer))
       record(consumer, Effect::deletes, time);
-  } else if (words[0] == "CONSUMER" && operation.ends_with("CREATE") &&
+  } else if (operation.starts_with("CONSUMER.") && operation.ends_with("CREATE") &&
              is_change(stream + "/" + (*response)["name"].text(), describe_filters(config))) {
     record(stream, Effect::changes_consumers, time);
   }
