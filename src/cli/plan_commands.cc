@@ -38,7 +38,7 @@ Command runbook_command() {
 }
 
 Command explain_command() {
-  return {"explain", "Explain a finding or an exit reason", [](CLI::App& app) -> Run {
+  return {"explain", "Explain a finding, an exit reason or an advisory", [](CLI::App& app) -> Run {
             auto id = std::make_shared<std::string>();
             app.add_option("ID", *id, "Finding ID; omit to list all IDs")->type_name("");
             return [id](const Globals& globals) { return commands::explain_finding(globals, *id); };

@@ -4,10 +4,12 @@
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "commands/advisory_text.h"
 #include "output/findings_text.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "rules/descriptions.h"
+#include "rules/rule_reader.h"
 
 #include <algorithm>
 
@@ -124,6 +126,19 @@ int explain_finding(const Settings& settings, const std::string& id) {
   if (id.empty()) {
     list_findings(settings);
     return run::kSuccess;
+  }
+
+  if (const auto* advisory = rules::find_advisory(rules::built_in_rules(), id)) {
+    output::print(settings.output == output::Output::text
+                      ? explain_advisory(*advisory, settings)
+                      : advisory_json(*advisory).dump_pretty() + "\n");
+    return run::kSuccess;
+  }
+  if (const auto name = base::lower(id); name.starts_with("cve-") || name.starts_with("ghsa-")) {
+    output::print_error(fmt::format("{} is not in natsctl's catalog ({}); see advisories.nats.io",
+                                    id,
+                                    rules::built_in_rules().reviewed));
+    return run::kUsageError;
   }
 
   const auto catalog = finding_catalog();

@@ -2,6 +2,7 @@
 #include "commands/release_advice.h"
 
 #include "base/text.h"
+#include "commands/advisory_text.h"
 #include "rules/rule_reader.h"
 #include "run/recovery_options.h"
 
@@ -29,7 +30,7 @@ std::string describe_support(const rules::Advice& advice) {
 std::vector<std::string> describe_advisories(const rules::Advice& advice, bool verbose) {
   std::vector<std::string> lines;
   for (const auto* advisory : advice.advisories)
-    lines.push_back(fmt::format("{} ({}): {}.", advisory->id, advisory->severity, advisory->what));
+    lines.push_back(describe_advisory(*advisory));
   if (verbose || lines.size() <= 1) return lines;
   return {fmt::format("{} advisories affect {} (-v shows them), such as {}",
                       lines.size(),
@@ -37,13 +38,11 @@ std::vector<std::string> describe_advisories(const rules::Advice& advice, bool v
                       lines.front())};
 }
 
-// Passes only the series to --to. That selects its latest patch version, which may be newer than
-// the catalog.
-std::string upgrade_command(const nats::Version& release, const Settings& settings) {
+std::string upgrade_command(const std::string& target, const Settings& settings) {
   auto arguments = settings.arguments;
   if (const auto command = std::ranges::find(arguments, "check"); command != arguments.end()) {
     *command = "upgrade";
-    arguments.insert(command + 1, {"--to", rules::series_name(release)});
+    arguments.insert(command + 1, {"--to", target});
   }
   return run::command_line(settings.state_dir_option(), arguments);
 }
@@ -64,31 +63,37 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
   for (const auto& line : describe_advisories(advice, settings.verbose))
     text += row(std::exchange(word, ""), line);
 
+  if (advice.smallest_fix && advice.smallest_fix != advice.recommended) {
+    const auto fix = advice.smallest_fix->text();
+    text += row("", fmt::format("The smallest upgrade without advisories is {}:", fix)) +
+            label("") + upgrade_command(fix, settings) + "\n";
+  }
+
   const auto& reviewed = rules::built_in_rules().reviewed;
   if (!advice.recommended && advice.series == nullptr)
     return text + row("upgrade", "Unknown. Update natsctl to get a recommendation.");
   if (!advice.recommended)
     return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");
+  // A series selects its latest patch version, which may be newer than the catalog.
   return text +
          row("upgrade",
              fmt::format("natsctl's catalog ({}) recommends {} or a later patch:",
                          reviewed,
                          advice.recommended->text())) +
-         label("") + upgrade_command(*advice.recommended, settings) + "\n";
+         label("") + upgrade_command(rules::series_name(*advice.recommended), settings) + "\n";
 }
 
 base::Json advice_json(const rules::Advice& advice) {
   using base::Json;
   auto advisories = Json::array();
-  for (const auto* advisory : advice.advisories) {
-    advisories.push(Json::object(
-        {{"id", advisory->id}, {"severity", advisory->severity}, {"what", advisory->what}}));
-  }
+  for (const auto* advisory : advice.advisories)
+    advisories.push(advisory_json(*advisory));
   return Json::object(
       {{"running", advice.running.text()},
        {"supported", advice.series ? Json(advice.series->is_supported) : Json()},
        {"defects", advice.defects},
        {"advisories", advisories},
+       {"smallest_fix", advice.smallest_fix ? Json(advice.smallest_fix->text()) : Json()},
        {"recommended", advice.recommended ? Json(advice.recommended->text()) : Json()},
        {"catalog", rules::built_in_rules().reviewed}});
 }

@@ -13,6 +13,7 @@
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/advisory_text.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
 #include "commands/operations/recovery_restart.h"
@@ -424,6 +425,11 @@ int with_review(const Settings& settings,
 
 }  // namespace
 
+rules::AdvisoryChange Review::advisories() const {
+  const auto versions = versions_of(path);
+  return advisories_of_change(now, versions.empty() ? plan.release.version : versions.back());
+}
+
 std::string overview_of_target(const Session& session) {
   const auto* target = session.target();
   return output::overview_row(
@@ -556,6 +562,7 @@ int print_verdict(const Settings& settings,
                                     {"exit_code", exit_code_of(reason)},
                                     {"findings", output::findings_json(found, accepted)}});
     if (advice) json.set("advice", advice_json(*advice));
+    if (!context.advisories.is_null()) json.set("advisories", context.advisories);
     output::print_line(settings.output == output::Output::json ? json.dump_pretty() : json.dump());
   }
   return exit_code_of(reason);
@@ -616,6 +623,7 @@ int check_plan(const Settings& settings, const PlanSource& source) {
             {.advice = has_target ? std::nullopt
                                   : rules::advise(rules::built_in_rules(),
                                                   checks::version_facts(plan, review.now, {})),
+             .advisories = has_target ? advisory_change_json(review.advisories()) : base::Json(),
              .overview = overview,
              .problems = cluster::find_problems(plan, review.now)});
       });
@@ -638,6 +646,7 @@ int show_plan(const Settings& settings, const PlanSource& source, run::Approve a
         } else {
           auto json = playbook::to_json(plan, review.preview);
           json.set("path", versions_of(review.path));
+          json.set("advisories", advisory_change_json(review.advisories()));
           json.set("findings", output::findings_json(review.findings, plan.policy.accept));
           output::print_line(json.dump_pretty());
         }

@@ -8,6 +8,7 @@
 #include "findings/acceptances.h"
 #include "playbook/preview.h"
 #include "rules/advice.h"
+#include "rules/advisories.h"
 #include "run/run_state.h"
 
 #include <functional>
@@ -49,6 +50,7 @@ struct Review {
 
   std::vector<std::string> subjects_of(const findings::Kind& kind) const;
   bool has_error() const;
+  rules::AdvisoryChange advisories() const;  // of the last release on the path
 };
 
 // Polls the cluster, chooses the upgrade path, downloads its releases, and runs the preflight
@@ -70,6 +72,7 @@ int verify_names(const Session& session, const Review& review);
 // What print_verdict() shows or refers to besides the findings.
 struct VerdictContext {
   std::optional<rules::Advice> advice = {};
+  base::Json advisories = {};                     // those that the target closes or adds
   std::string overview = {};                      // the text printed before
   std::vector<cluster::Diagnosis> problems = {};  // for the commands that cure the findings
 };

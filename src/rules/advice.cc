@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/advice.h"
 
+#include "rules/advisories.h"
 #include "rules/evaluate_rules.h"
 #include "rules/release_path.h"
 
 #include <algorithm>
-#include <array>
 
 namespace rules {
-
-namespace {
-
-auto severity_rank(const Advisory* advisory) {
-  constexpr std::array<std::string_view, 3> kSeverities = {"critical", "high", "medium"};
-  return std::ranges::find(kSeverities, advisory->severity) - kSeverities.begin();
-}
-
-}  // namespace
 
 std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
   const auto running = running_releases(facts);
@@ -29,10 +20,9 @@ std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
   for (const auto& defect : findings::with_id(found, kDefectiveRelease))
     advice.defects = defect.what;
 
-  for (const auto& advisory : rules.advisories) {
-    if (advisory.affects.contains(advice.running)) advice.advisories.push_back(&advisory);
-  }
-  std::ranges::stable_sort(advice.advisories, {}, severity_rank);
+  advice.advisories = advisories_of(rules, advice.running);
+  if (!advice.advisories.empty())
+    advice.smallest_fix = first_release_without_advisories(rules, facts);
 
   std::vector<nats::Version> supported;
   for (const auto& series : rules.series) {

@@ -2,6 +2,8 @@
 #include "rules/conditions.h"
 
 #include "base/text.h"
+#include "rules/advisories.h"
+#include "rules/evaluate_rules.h"
 #include "rules/pattern.h"
 
 #include <set>
@@ -185,6 +187,15 @@ Matches series(const ConditionInput& input) {
   return make_result(std::move(matches));
 }
 
+Matches adds_serious_advisories(const ConditionInput& input) {
+  std::vector<std::string> ids;
+  for (const auto* advisory :
+       compare_advisories(input.rules, running_releases(input.facts), input.to).introduced) {
+    if (is_serious(*advisory)) ids.push_back(advisory->id);
+  }
+  return make_result(std::move(ids));
+}
+
 Matches three_releases(const ConditionInput& input) {
   std::set<std::string> releases = {input.to.text()};
   for (const auto& server : input.facts.servers) {
@@ -240,6 +251,9 @@ const std::vector<Condition>& conditions() {
        "skipped: the version change skips a minor version; unknown: the running or the target "
        "minor version is not in the release catalog",
        series},
+      {"advisories",
+       "added: the target version has a high or critical advisory that no running version has",
+       adds_serious_advisories},
       {"releases",
        "three: at least three versions are involved, including the target version",
        three_releases},

@@ -24,7 +24,7 @@ series:
   - { last: 2.14.7, support: current }
   - { last: 2.15.1, support: current }
 
-# `natsctl check` lists these advisories; they never block a run.
+# `natsctl check` lists these advisories. Only an upgrade that adds one is a risk (advisory-added).
 # Source: advisories.nats.io up to 29 June 2026; severities from the GitHub Advisory Database.
 advisories:
   - { id: CVE-2022-42708, severity: unrated, affects: "<2.9.3", what: an invalid replica count crashes the server }
@@ -694,6 +694,21 @@ incompatibilities:
       - kind: new-release
         when: { series: unknown }
         what: "natsctl's release catalog does not cover {matches}."
+
+  - id: advisory-added
+    severity: risk
+    why: The upgrade would open a vulnerability that the cluster does not have today.
+    remedy: Use the latest patch of the target series.
+    explanation: >-
+      Security fixes go into several series at once, so an early patch of a newer series can lack a fix
+      that a late patch of an older series has. Only high and critical advisories raise this risk.
+      `natsctl explain` with an advisory's ID shows the affected and the fixed versions. A downgrade or a
+      rollback is a deliberate return, so its overview only counts the advisories that it adds.
+    source: the advisories in natsctl's rules.yaml
+    rules:
+      - kind: upgrade
+        when: { advisories: added }
+        what: "{to} has advisories that {from} does not have: {matches}."
 
   - id: lost-consumers
     severity: risk

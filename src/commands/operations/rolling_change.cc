@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
+#include "commands/advisory_text.h"
 #include "commands/operations/operation.h"
 #include "commands/previous_run.h"
 #include "commands/unfinished_run.h"
@@ -98,7 +99,9 @@ class RollingChange final : public Operation {
                 ? output::wrap(playbook::to_text(review.plan, review.preview, width), width)
                 : "") +
            output::overview_of_run(
-               review.plan, review.preview, review.now, details, settings.terminal());
+               review.plan, review.preview, review.now, details, settings.terminal()) +
+           output::overview_row(
+               "security", describe_advisory_change(review.advisories()), settings.terminal());
   }
 
   std::string question(const Review& review) const override {

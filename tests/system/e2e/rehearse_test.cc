@@ -114,9 +114,9 @@ TEST_SUITE("e2e: rehearse") {
     client.publish_many("ORDERS.1", 10, 20);
     client.api("STREAM.MSG.DELETE.ORDERS", base::Json::object({{"seq", 5}}));
     client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"ORDERS"}})");
+    check_detected(testbed, {"raft-delete-range", "APP/COPY", "short-outage  APP/SINGLE"});
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [SINGLE] },");
     check_detected(testbed, {"stream-copied  APP/SINGLE"});
-    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: [] },");
-    check_detected(testbed, {"raft-delete-range", "APP/COPY", "stream-offline  APP/SINGLE"});
   }
 
   TEST_CASE("slow: a rehearsal fails if its sandbox loses messages") {

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "rules/facts.h"
+#include "rules/rule.h"
+
+#include <optional>
+#include <set>
+#include <string_view>
+#include <vector>
+
+// Answers questions about the security advisories in the release catalog. The results point into
+// `rules`, and list the most severe advisory first.
+namespace rules {
+
+using Advisories = std::vector<const Advisory*>;
+
+// Ignores case. Returns nullptr for an unknown ID.
+const Advisory* find_advisory(const Rules& rules, std::string_view id);
+
+Advisories advisories_of(const Rules& rules, const nats::Version& version);
+
+bool is_serious(const Advisory& advisory);  // high or critical
+
+struct AdvisoryChange {
+  Advisories closed;      // affect a running version, but not the target
+  Advisories introduced;  // affect the target, but no running version
+};
+
+AdvisoryChange compare_advisories(const Rules& rules,
+                                  const std::set<nats::Version>& running,
+                                  const nats::Version& target);
+
+// Consecutive releases of the catalog that an advisory affects.
+struct AffectedReleases {
+  nats::Version first;
+  nats::Version last;
+  std::optional<nats::Version> fixed = {};  // the next release; unset if the catalog has none
+};
+
+std::vector<AffectedReleases> affected_releases(const Rules& rules, const Advisory& advisory);
+
+// Returns the oldest release that has no advisory, is no downgrade for any server, and has no known
+// bug that affects this cluster.
+std::optional<nats::Version> first_release_without_advisories(const Rules& rules,
+                                                              const Facts& facts);
+
+}  // namespace rules
