@@ -3,6 +3,7 @@
 
 #include "base/units.h"
 #include "cluster/diagnosis.h"
+#include "cluster/lost_leader.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
@@ -34,14 +35,6 @@ constexpr int kMinMissedAdvances = 10;
 // Ephemeral consumers are not watched, because clients routinely abandon and recreate them.
 bool is_watched(const RaftGroupView& group) {
   return !group.is_ephemeral() && !nats::is_internal(*group.replicas.front().stream);
-}
-
-// Returns whether a replica follows a leader from which natsctl has no sample.
-bool has_unmonitored_leader(const RaftGroupView& group) {
-  return std::ranges::any_of(group.replicas, [&](const GroupReplica& replica) {
-    const auto& leader = replica.reported_leader();
-    return !leader.empty() && !group.replica_on(leader);
-  });
 }
 
 std::string in_whole_seconds(base::nanoseconds duration) {
@@ -250,7 +243,7 @@ void FlowWatch::note_silence(Flow& flow, base::Time time) const {
 void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   const auto* leader = group.leader();
   const auto time = (leader ? *leader : group.replicas.front()).sample->requested;
-  if (time <= flow.seen || (!leader && has_unmonitored_leader(group))) return;
+  if (time <= flow.seen || (!leader && !has_lost_leader(group))) return;
   flow.leaderless_since =
       leader ? std::nullopt : std::optional(flow.leaderless_since.value_or(flow.seen));
   flow.first_leaderless =

@@ -8,6 +8,7 @@
 #include "canary/analysis.h"
 #include "clients/expected_clients.h"
 #include "cluster/data_loss.h"
+#include "cluster/lost_leader.h"
 #include "cluster/restart_risks.h"
 #include "rules/rule_reader.h"
 #include "run/next_steps.h"
@@ -161,13 +162,12 @@ Lines describe_slow_start(const RunState& state, const ImpactEvidence& evidence)
 }
 
 // An election can outlast the fault that caused it, and is then no symptom of any diagnosis.
-Lines describe_elections(const ImpactEvidence& evidence) {
-  if (evidence.outages.leaderless_stream.empty() || !evidence.faults.empty() ||
-      !evidence.problems.empty())
-    return {};
+Lines describe_elections(const RunState& state, const ImpactEvidence& evidence) {
+  const bool is_unusual = !evidence.outages.leaderless_stream.empty() || !state.exits.empty();
+  if (!is_unusual || !evidence.faults.empty() || !evidence.problems.empty()) return {};
   std::vector<std::string> streams;
   for (const auto& [key, group] : cluster::raft_groups(evidence.now)) {
-    if (group.consumer.empty() && cluster::is_leaderless(group)) streams.push_back(group.path());
+    if (group.consumer.empty() && cluster::has_lost_leader(group)) streams.push_back(group.path());
   }
   if (streams.empty()) return {};
   return {"Streams without a leader: " + base::first_few(streams, kMaxAffected)};
@@ -276,7 +276,7 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   for (auto& line :
        is_slow ? describe_slow_start(state, evidence) : describe_other_impact(state, evidence))
     lines.push_back(std::move(line));
-  std::ranges::move(describe_elections(evidence), std::back_inserter(lines));
+  std::ranges::move(describe_elections(state, evidence), std::back_inserter(lines));
   if (const auto& outages = evidence.outages; !outages.silent_server.empty())
     lines.push_back(fmt::format(
         "{} did not respond for up to {}, so its streams may have been offline.",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/raft_groups.h"
 
+#include "cluster/lost_leader.h"
 #include "tests/support/fake_jetstream.h"
 
 #include <doctest/doctest.h>
@@ -38,6 +39,19 @@ TEST_SUITE("cluster: shared Raft groups") {
     for (const auto* leader : {"B", "D", "A", "B", "D"})
       CHECK(cluster::shared_raft_groups(poll(leader))->begin()->second.leader()->node == leader);
     CHECK(first->begin()->second.leader()->node == "A");
+  }
+
+  TEST_CASE_FIXTURE(CachedCluster,
+                    "a leader is lost if it denies leading, but not if it is silent") {
+    const auto has_lost_leader = [](const cluster::Snapshot& now) {
+      return cluster::has_lost_leader(cluster::raft_groups(now).begin()->second);
+    };
+    auto now = poll("A");
+    CHECK_FALSE(has_lost_leader(now));
+    now.nodes.at("A").jetstream = poll("B").nodes.at("A").jetstream;
+    CHECK(has_lost_leader(now));
+    now.nodes.at("A").jetstream = nullptr;
+    CHECK_FALSE(has_lost_leader(now));
   }
 
   TEST_CASE_FIXTURE(CachedCluster, "a server that stops responding has no replicas") {
