@@ -40,14 +40,16 @@ plan::fs::path socket_directory() {
 }
 
 // Returns the socket of the shared connection; empty if there is none. No token of ControlPath covers
-// everything that selects a host: %C ignores ProxyCommand, for example.
+// everything that selects a host: %C ignores ProxyCommand, for example. systemd removes
+// $XDG_RUNTIME_DIR at the last logout, which a run under nohup or tmux outlives.
 plan::fs::path control_path(const plan::ExecutorSpec& spec) {
   static std::mutex mutex;
   static std::map<std::pair<std::string, plan::fs::path>, plan::fs::path> sockets;
   const std::lock_guard lock(mutex);
   auto& socket = sockets[{spec.host, spec.ssh_config}];
-  if (!socket.empty()) return socket;
-  if (const auto file = private_file("ssh")) socket = *file;
+  if (!socket.empty() && socket.parent_path() == socket_directory()) return socket;
+  const auto file = private_file("ssh");
+  socket = file ? *file : plan::fs::path();
   return socket;
 }
 
@@ -102,6 +104,14 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec,
       "ServerAliveInterval=5",  // a dead host is detected after three intervals
       "ServerAliveCountMax=3",
       "LogLevel=ERROR",
+      // Like scp, ignore what the config sets up for interactive sessions. A RemoteCommand is an error
+      // beside a command, and a LocalCommand writes to the same stdout. Source: OpenSSH scp.c, ssh.c
+      "RemoteCommand=none",
+      "PermitLocalCommand=no",
+      "ForwardX11=no",
+      // A tunnel cannot clear the config's forwardings without its own. Their ports may be in use.
+      connection == Connection::tunnel ? "ClearAllForwardings=no" : "ClearAllForwardings=yes",
+      "ExitOnForwardFailure=no",
   };
   if (connection != Connection::shared) {
     settings.emplace_back("ControlPath=none");

@@ -72,11 +72,10 @@ Result<void> SshSocket::open() {
   if (local_path_.empty()) TRY(private_file("socket"));  // reports why there is no path
 
   const auto forward = local_path_.string() + ":" + destination_;
-  const auto argv = ssh_command(
-      spec_,
-      Connection::separate,
-      base::shell_line({"sh", "-c", remote_command(destination_)}),
-      {"-o", "ExitOnForwardFailure=yes", "-o", "StreamLocalBindUnlink=yes", "-L", forward});
+  const auto argv = ssh_command(spec_,
+                                Connection::tunnel,
+                                base::shell_line({"sh", "-c", remote_command(destination_)}),
+                                {"-o", "StreamLocalBindUnlink=yes", "-L", forward});
 
   // Disable keep_alive, because renewing a lease may need this socket, whose mutex is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
@@ -90,6 +89,14 @@ Result<void> SshSocket::open() {
 
   const auto& state = (*started)->answer();
   if (state == "open") {
+    // ssh listens before it starts the command.
+    if (std::error_code ignored; !plan::fs::is_socket(local_path_, ignored)) {
+      return Error(ErrorCode::io,
+                   fmt::format("{}: ssh cannot listen on {}; set XDG_RUNTIME_DIR to a directory "
+                               "with a short path",
+                               spec_.host,
+                               local_path_.string()));
+    }
     ssh_ = *std::move(started);
     return {};
   }

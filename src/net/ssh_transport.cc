@@ -159,6 +159,10 @@ constexpr auto kSshFailures = std::to_array<SshFailure>({
      "access denied",
      "ssh-agent offers too many keys; set IdentitiesOnly in ~/.ssh/config",
      ErrorCode::refused},
+    {"Temporary failure in name resolution",  // EAI_AGAIN, for example while a VPN reconnects
+     "no response from the name server",
+     "check the network, or define the name in ~/.ssh/config",
+     ErrorCode::timeout},
     {"Could not resolve hostname",
      "unknown host name",
      "correct the name, or define it in ~/.ssh/config",

@@ -32,7 +32,7 @@ TunnelProcess::Program ssh_program(const plan::ExecutorSpec& spec) {
     const auto script = fmt::format("echo {}; exec cat >/dev/null", kTunnelMarker);
     // ssh logs why a connection failed only at INFO level.
     return ssh_command(spec,
-                       Connection::separate,
+                       Connection::tunnel,
                        base::shell_line({"sh", "-c", script}),
                        {"-o", "LogLevel=INFO", "-D", socket.string()});
   };

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/lab/lab.h"
 
+#include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
 #include "tests/support/setup.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <stdexcept>
 
@@ -20,6 +22,22 @@ namespace lab {
 namespace {
 
 constexpr int kClientPort = 4222;
+
+}  // namespace
+
+namespace {
+
+// Returns when the master and its clients have exited. Each has the socket in its command line.
+void close_shared_connection(const std::string& socket) {
+  static_cast<void>(
+      base::run_command({{"ssh", "-F", "none", "-S", socket, "-O", "exit", "127.0.0.1"}}));
+  const auto uses_socket = [&](const std::filesystem::directory_entry& process) {
+    return base::read_or_empty(process.path() / "cmdline").find(socket) != std::string::npos;
+  };
+  support::eventually("the ssh processes have exited", [&] {
+    return std::ranges::none_of(std::filesystem::directory_iterator("/proc"), uses_socket);
+  });
+}
 
 }  // namespace
 
@@ -126,6 +144,11 @@ std::vector<std::string> Lab::as_operator(const std::string& name,
 }
 
 void Lab::forget_connections() {
+  // This process keeps idle shells on its shared connections.
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(sockets_.path())) {
+    if (entry.is_socket() && entry.path().filename().string().starts_with("ssh-"))
+      close_shared_connection(entry.path());
+  }
   const auto dir = sockets_ / std::to_string(++connections_);
   std::filesystem::create_directories(dir);
   ::setenv("XDG_RUNTIME_DIR", dir.c_str(), 1);

@@ -6,6 +6,8 @@
 #include "base/injected.h"
 #include "net/ssh_command.h"
 #include "net/transport.h"
+#include "tests/skip.h"
+#include "tests/support/environment.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/temp_dir.h"
 
@@ -53,8 +55,51 @@ constexpr const char* kTimedOut = "ssh: connect to host h1 port 22: Connection t
 TEST_SUITE("net: ssh command") {
   TEST_CASE("the operator's agent is not forwarded, whatever the ssh config says") {
     const auto argv =
-        net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::separate, "true");
+        net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::tunnel, "true");
     CHECK(std::ranges::count(argv, "ForwardAgent=no") == 1);
+  }
+
+  TEST_CASE("ssh ignores what its config sets up for interactive sessions") {
+    if (!base::run_command({{"ssh", "-V"}})) return support::skip("ssh is not installed");
+    const support::TempDir dir;
+    const auto config = dir.file("config",
+                                 "RemoteCommand tmux attach\nPermitLocalCommand yes\n"
+                                 "LocalForward 8222 localhost:8222\nExitOnForwardFailure yes\n");
+    const auto settings = [&](net::Connection connection) {
+      // -G prints the settings, and does not connect.
+      const auto result = base::run_command({net::ssh_command(
+          {.type = "ssh", .host = "127.0.0.1", .ssh_config = config}, connection, "true", {"-G"})});
+      REQUIRE((result && result->ok()));
+      return result->output;
+    };
+    const auto of_command = settings(net::Connection::shared);
+    CHECK(of_command.find("\nlocalforward") == std::string::npos);
+    CHECK(of_command.find("permitlocalcommand no") != std::string::npos);
+    CHECK(settings(net::Connection::tunnel).find("exitonforwardfailure no") != std::string::npos);
+  }
+
+  TEST_CASE("the shared connection moves if the runtime directory is removed at a logout") {
+    const support::TempDir dir;
+    const support::ScopedVariable runtime("XDG_RUNTIME_DIR", (dir / "run").string());
+    const auto uses_runtime_directory = [&] {
+      const auto argv =
+          net::ssh_command({.type = "ssh", .host = "h1"}, net::Connection::shared, "true");
+      return std::ranges::any_of(argv, [&](const std::string& word) {
+        return word.starts_with("ControlPath=" + dir.path().string());
+      });
+    };
+    plan::fs::create_directory(dir / "run");
+    CHECK(uses_runtime_directory());
+    plan::fs::remove_all(dir / "run");
+    CHECK_FALSE(uses_runtime_directory());
+  }
+
+  TEST_CASE("a name server that does not respond is retried, and an unknown name is not") {
+    const auto code = [](const std::string& cause) {
+      return net::ssh_error("h1", "ssh: Could not resolve hostname h1: " + cause).code;
+    };
+    CHECK(code("Temporary failure in name resolution") == base::ErrorCode::timeout);
+    CHECK(code("Name or service not known") == base::ErrorCode::refused);
   }
 }
 
