@@ -57,10 +57,12 @@ block()
 
   read_patched(text ${source}/conn.c libnats)
   write_if_changed(${FETCHED}/conn.c "${text}")
+  read_patched(text ${source}/opts.c libnats_options)
+  write_if_changed(${FETCHED}/opts.c "${text}")
 
   file(GLOB sources ${source}/*.c ${source}/glib/*.c ${source}/unix/*.c)
-  list(REMOVE_ITEM sources ${source}/conn.c)
-  add_library(libnats STATIC ${sources} ${FETCHED}/conn.c)
+  list(REMOVE_ITEM sources ${source}/conn.c ${source}/opts.c)
+  add_library(libnats STATIC ${sources} ${FETCHED}/conn.c ${FETCHED}/opts.c)
   target_include_directories(libnats PRIVATE ${source} ${source}/include ${source}/glib ${source}/unix)
   target_include_directories(libnats SYSTEM INTERFACE ${FETCHED}/include)
   target_compile_definitions(libnats PRIVATE LINUX _GNU_SOURCE _REENTRANT NATS_STATIC NATS_HAS_TLS NATS_USE_OPENSSL_1_1

@@ -24,6 +24,7 @@
 #include "plan/nats_context.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <cstdlib>
@@ -43,6 +44,8 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+constexpr std::size_t kMaxServerErrorBytes = 256;  // libnats keeps no more
 
 std::int64_t to_millis(base::nanoseconds duration) {
   return std::max<std::int64_t>(1, std::chrono::ceil<base::milliseconds>(duration).count());
@@ -123,6 +126,9 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     TRY(check(natsOptions_SetNKey(options, key.c_str(), sign_nonce, &seed), "nkey"));
   }
 
+  if (!auth.ca.empty()) {  // first, because it replaces all other CAs
+    TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
+  }
   if (const auto& ca_pem = settings.generated.ca_pem; !ca_pem.empty()) {
     TRY(check(natsOptions_SetSecure(options, true), "TLS"));
     TRY(check(natsOptions_SetCATrustedCertificates(options, ca_pem.c_str()), "TLS"));
@@ -133,9 +139,6 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
   }
   if (!auth.tls_name.empty())
     TRY(check(natsOptions_SetExpectedHostname(options, auth.tls_name.c_str()), "TLS"));
-  if (!auth.ca.empty()) {
-    TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
-  }
   if (!auth.cert.empty()) {
     TRY(check(natsOptions_LoadCertificatesChain(options, auth.cert.c_str(), auth.key.c_str()),
               auth.cert.string()));
@@ -216,8 +219,10 @@ struct LibnatsConnection::State {
   };
 
   struct PendingRequest {
-    std::vector<Message> responses;
+    std::string subject = {};
+    std::vector<Message> responses = {};
     bool has_no_responders = false;
+    std::string violation = {};  // the server's message, if it has denied the request
   };
 
   natsConnection* connection = nullptr;
@@ -236,6 +241,7 @@ struct LibnatsConnection::State {
   std::mutex inbox_mutex;
   std::string inbox;  // "_INBOX.x" once subscribed; protected by inbox_mutex
   std::map<std::string, PendingRequest> pending_requests;  // by reply subject; protected by mutex
+  std::string inbox_violation;  // why the inbox gets no responses; protected by mutex
 
   ~State() {
     if (!connection) return;
@@ -275,11 +281,33 @@ struct LibnatsConnection::State {
   }
 
   // Registers a request and returns its reply subject.
-  std::string add_pending_request() {
+  std::string add_pending_request(const std::string& subject) {
     const std::lock_guard lock(mutex);
     auto reply = fmt::format("{}.{}", inbox, random_token());
-    pending_requests[reply];
+    pending_requests[reply] = {.subject = subject, .violation = inbox_violation};
     return reply;
+  }
+
+  // The server reports a denial by the subject, and keeps the connection. Without this callback, libnats
+  // prints errors to stderr. Source: nats-server server/client.go, pubPermissionViolation
+  static void on_error(natsConnection* connection,
+                       natsSubscription*,
+                       natsStatus status,
+                       void* closure) {
+    std::array<char, kMaxServerErrorBytes> buffer{};
+    natsConnection_ReadLastError(connection, buffer.data(), buffer.size());
+    const auto text = base::printable_line(buffer.data());
+    base::log::info("nats: {}: {}", natsStatus_GetText(status), text);
+    if (status != NATS_NOT_PERMITTED) return;
+
+    auto& state = *static_cast<State*>(closure);
+    const auto names = [&](const std::string& part) { return text.find(part) != text.npos; };
+    const std::scoped_lock lock(state.inbox_mutex, state.mutex);
+    if (names(fmt::format("Subscription to \"{}.*\"", state.inbox))) state.inbox_violation = text;
+    for (auto& [reply, pending] : state.pending_requests) {
+      if (names(fmt::format("Publish to \"{}\"", pending.subject))) pending.violation = text;
+      if (pending.violation.empty()) pending.violation = state.inbox_violation;
+    }
   }
 
   static void on_complete(void* closure) {
@@ -306,7 +334,11 @@ struct LibnatsConnection::State {
   }
 
   static void on_reconnected(natsConnection*, void* closure) {
-    static_cast<State*>(closure)->events.reconnected();
+    auto& state = *static_cast<State*>(closure);
+    std::unique_lock lock(state.mutex);
+    state.inbox_violation.clear();  // this server may have other permissions
+    lock.unlock();
+    state.events.reconnected();
   }
 
   Result<void> set_up(natsOptions* options, const ConnectSettings& settings) {
@@ -318,6 +350,9 @@ struct LibnatsConnection::State {
 
     natsOptions_SetName(options, settings.name.c_str());
     natsOptions_SetTimeout(options, to_millis(settings.timeout));
+    // Otherwise a frozen server blocks a publisher for good, and with it every user of the connection.
+    natsOptions_SetWriteDeadline(options, to_millis(settings.write_timeout));
+    natsOptions_SetErrorHandler(options, on_error, this);
     natsOptions_SetClosedCB(options, on_closed, this);
     natsOptions_SetLameDuckModeCB(options, on_lame_duck, this);
     natsOptions_SetDisconnectedCB(options, on_disconnected, this);
@@ -527,7 +562,7 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
   const auto operation = "request to " + subject;
   TRY(open_inbox());
   const auto started = base::current_clock().now();
-  const auto reply = state_->add_pending_request();
+  const auto reply = state_->add_pending_request(subject);
   const auto sent = publish(subject, data, reply, {});
 
   std::unique_lock lock(state_->mutex);
@@ -538,7 +573,7 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
              pending.responses.size() >= max_responses;
     });
   }
-  auto [responses, has_no_responders] = std::move(pending);
+  auto [requested, responses, has_no_responders, violation] = std::move(pending);
   state_->pending_requests.erase(reply);
   const bool is_closed = state_->closed;
   lock.unlock();
@@ -550,6 +585,11 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
 
   if (!sent) return sent.error();
   if (responses.size() < max_responses) TRY(base::check_canceled());
+  if (responses.empty() && !violation.empty()) {
+    return Error(
+        ErrorCode::timeout,
+        fmt::format("{}: {}; allow that subject in the user's permissions", operation, violation));
+  }
   if (has_no_responders) return libnats_error(NATS_NO_RESPONDERS, operation);
   if (is_closed && responses.size() < max_responses)
     return libnats_error(NATS_CONNECTION_CLOSED, operation);

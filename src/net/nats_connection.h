@@ -54,6 +54,9 @@ struct ConnectSettings {
   // If true, publish() writes directly to the socket. Otherwise libnats batches messages for a
   // millisecond, which slows down sequential requests.
   bool is_unbuffered = false;
+  // The connection counts as lost if the server takes no data for this long. The server's own default
+  // for the other direction is the same.
+  base::nanoseconds write_timeout = std::chrono::seconds(10);
 };
 
 // A client connection to a NATS server, used to publish, subscribe and send requests. Requests can
@@ -90,7 +93,8 @@ class NatsConnection {
 
   // Sends one request and collects responses until there are `max_responses` or the timeout
   // expires. Returns an empty list if none arrive, and ErrorCode::not_found if there are no
-  // responders.
+  // responders. If the server has denied the request or the inbox, the error is ErrorCode::timeout with
+  // the server's message.
   virtual base::Result<std::vector<Message>> request_many(const std::string& subject,
                                                           std::string_view data,
                                                           std::size_t max_responses,

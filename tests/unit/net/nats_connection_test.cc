@@ -5,9 +5,12 @@
 #include "base/text.h"
 #include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
+#include "tests/support/certificates.h"
 #include "tests/support/ports.h"
 #include "tests/support/scripted_server.h"
 #include "tests/support/server_process.h"
+
+#include <csignal>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -71,13 +74,69 @@ TEST_SUITE("net: NATS connections") {
   }
 
   TEST_CASE("a server's reason for refusing a connection is reported") {
-    // The server checks this limit after CONNECT. For its own limit, it may close before libnats writes.
+    // The server checks this limit after CONNECT.
     const RealServer real(
         "no_auth_user: a, accounts { A { users: [{ user: a }], limits { max_connections: 1 } } }");
     const auto first = net::NatsConnection::open(real.settings);
     REQUIRE(first);
     const auto error = real.find_error();
     CHECK_MESSAGE(error.find("active connections exceeded") != std::string::npos, error);
+  }
+
+  TEST_CASE("the reason is also reported if the server closes the connection right after INFO") {
+    RealServer real("max_connections: 1");
+    const auto first = net::NatsConnection::open(real.settings);
+    REQUIRE(first);
+    for (int attempt = 0; attempt < 100; ++attempt) {  // the refusal races with the client's writes
+      real.settings.is_unbuffered = attempt % 2 == 0;
+      const auto error = real.find_error();
+      REQUIRE_MESSAGE(error.find("maximum connections exceeded") != std::string::npos, error);
+    }
+  }
+
+  TEST_CASE("a request that the user's permissions deny fails with the server's message") {
+    RealServer real(R"(authorization { users: [
+        { user: mute, password: p, permissions { publish { deny: "orders.*" } } },
+        { user: deaf, password: p, permissions { subscribe: "orders.*" } }] })");
+    const auto error_of = [&](const std::string& user, const std::string& subject) {
+      real.use_context(fmt::format(R"("user": "{}", "password": "p")", user));
+      const auto connection = net::NatsConnection::open(real.settings);
+      REQUIRE(connection);
+      return (*connection)->request(subject, "", 2s).error().what;
+    };
+    CHECK(error_of("mute", "orders.new").find(R"(Violation for Publish to "orders.new")") !=
+          std::string::npos);
+    CHECK(error_of("deaf", "orders.new").find("Violation for Subscription to") !=
+          std::string::npos);
+    CHECK(error_of("mute", "other").find("Violation") == std::string::npos);
+  }
+
+  TEST_CASE("publishing to a frozen server fails once its buffers are full") {
+    RealServer real("");
+    real.settings.reconnect = net::ConnectSettings::Reconnect::none;
+    real.settings.write_timeout = 100ms;
+    const auto connection = net::NatsConnection::open(real.settings);
+    REQUIRE(connection);
+    ::kill(real.server.pid(), SIGSTOP);
+    const std::string data(500'000, 'x');
+    int published = 0;
+    while (published < 1000 && (*connection)->publish("a", data))
+      ++published;
+    ::kill(real.server.pid(), SIGCONT);
+    CHECK(published < 1000);
+  }
+
+  TEST_CASE("a CA file replaces the system's CAs") {
+    const support::Authority of_system;
+    const support::Authority other;
+    const support::ScopedVariable system_cas("SSL_CERT_FILE", of_system.file().string());
+    RealServer real(of_system.tls_block(of_system.issue("server", "server")));
+    real.settings.servers = {fmt::format("tls://127.0.0.1:{}", real.server.port())};
+    CHECK(real.find_error() == std::string());
+    real.settings.auth.ca = other.file();
+    CHECK(real.find_error().find("TLS handshake failed") != std::string::npos);
+    real.settings.auth.ca = of_system.file();
+    CHECK(real.find_error() == std::string());
   }
 
   TEST_CASE("a subject with whitespace is not sent") {
