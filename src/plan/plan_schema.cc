@@ -160,7 +160,8 @@ const MapSchema<Release>& release_map() {
       key<Release>("image_id",
                    &Release::image_id,
                    digest_value(),
-                   "Image ID without the prefix sha256:; default: not checked"),
+                   "Registry digest or ID of the image, without the prefix sha256:; default: not "
+                   "checked"),
       key<Release>(
           "image_archive",
           &Release::image_archive,

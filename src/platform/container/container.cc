@@ -120,7 +120,6 @@ Container read_container(const Json& response) {
   // restarts, when it has no process; Podman reports a container that it is stopping as not
   // running, although it still has one.
   container.running = container.pid > 0;
-  container.stopping = state["Status"].text() == "stopping";
   if (const auto started = base::parse_time(container.started_text); started && container.running)
     container.started = static_cast<std::uint64_t>(started->time_since_epoch().count());
 

@@ -26,7 +26,6 @@ struct Container {
   std::string image = {};                 // image ID: "sha256:5f0c…"
   std::string image_name = {};            // image reference as requested: "nats:2.10.27"
   bool running = false;                   // has a process, even if it is exiting
-  bool stopping = false;                  // Podman is stopping it and will not restart it
   int restarts = 0;                       // number of automatic restarts by the runtime
   int pid = 0;                            // host PID of the container's init process
   std::uint64_t started = 0;              // start time in ns since 1970

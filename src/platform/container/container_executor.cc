@@ -15,6 +15,7 @@
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/container_signal.h"
+#include "platform/container/mac_addresses.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_executor.h"
 #include "platform/host/host_exit.h"
@@ -323,13 +324,15 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
   TRY(remove_others());
   const auto old_image = TRY(engine_->image(model.image));
   const auto new_image = TRY(images_.inspect(activation.image_id));
+  const auto mac_addresses = TRY(fetch_mac_addresses(*engine_, node_.executor, model));
   const auto spec = copy_container_spec(
       model,
       old_image,
       {.image = activation.image,
        .image_id = activation.image_id,
        .defaults = new_image["Config"],
-       .addresses = is_podman() ? activation.addresses : decltype(activation.addresses)()});
+       .addresses = is_podman() ? activation.addresses : decltype(activation.addresses)(),
+       .mac_addresses = mac_addresses});
 
   const auto created =
       TRY(engine_->post("/containers/create?name=" + base::url_encode(name), spec.body));
@@ -548,9 +551,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   auto record = TRY(this->record());
   const auto existing = record.releases.find(release.version);
   const bool same = existing != record.releases.end() && existing->second.id == staged.id;
-  const bool has_expected_id =
-      release.image_id.empty() || staged.id == "sha256:" + release.image_id;
-  if (same && has_expected_id && existing->second == staged) return {};
+  if (same && is_expected_image(*response, release) && existing->second == staged) return {};
 
   const auto current = TRY(container());
   if (!same && record.release_of(current.image) == release.version) {

@@ -9,6 +9,7 @@
 #include "platform/go_arch.h"
 #include "platform/version_line.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <utility>
@@ -39,15 +40,26 @@ std::string with_tag(const std::string& image) {
 }
 
 // Returns the error in the progress output of an engine, which has one JSON object per line.
+// "error" is deprecated, and Podman 6 omits it. Source: podman pkg/api/handlers/utils/images.go
 std::string find_engine_error(const std::string& progress) {
   for (const auto& line : base::split(progress, '\n')) {
     const auto json = Json::parse(base::trim(line));
-    if (json && (*json)["error"].is_text()) return (*json)["error"].text();
+    if (!json) continue;
+    auto error = (*json)["errorDetail"]["message"].text((*json)["error"].text());
+    if (!error.empty()) return error;
   }
   return {};
 }
 
 }  // namespace
+
+// Source: moby daemon/containerd/image_inspect.go
+bool is_expected_image(const Json& image, const plan::Release& release) {
+  const auto digest = "sha256:" + release.image_id;
+  const auto has_digest = [&](const std::string& name) { return name.ends_with("@" + digest); };
+  return release.image_id.empty() || image_id(image["Id"].text()) == digest ||
+         std::ranges::any_of(image["RepoDigests"].texts(), has_digest);
+}
 
 ContainerImages::ContainerImages(Engine& engine, plan::Node node)
     : engine_(engine), node_(std::move(node)) {}
@@ -87,13 +99,15 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
                                                   const Container& model) {
   AuditReport report{node_.name};
   const auto id = image_id(image["Id"].text());
-  if (!release.image_id.empty() && id != "sha256:" + release.image_id) {
-    report.add(kWrongRelease,
-               fmt::format("{} has image ID {}, but the plan expects sha256:{}.",
-                           release.image,
-                           id,
-                           release.image_id),
-               "Check release.image and release.image_id.");
+  if (!is_expected_image(image, release)) {
+    report.add(
+        kWrongRelease,
+        fmt::format("{} has image ID {}, but the plan expects sha256:{}.",
+                    release.image,
+                    id,
+                    release.image_id),
+        "Check release.image and release.image_id. Docker's containerd image store has other "
+        "IDs, but the digest from the registry matches on every engine.");
     return report.found;
   }
 

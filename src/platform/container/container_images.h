@@ -15,6 +15,10 @@ namespace platform {
 // The timeout for pulling an image. It allows for a 20 MiB download over a slow connection.
 inline constexpr base::nanoseconds kImagePullTimeout = std::chrono::minutes(10);
 
+// Returns whether the ID or a registry digest of `image` is release.image_id, or that is empty. The ID is
+// the digest of the image's config or, in Docker's containerd image store, of its index or manifest.
+bool is_expected_image(const base::Json& image, const plan::Release& release);
+
 // Fetches, verifies and runs images using a node's container runtime. `engine` must outlive this
 // object.
 class ContainerImages {

@@ -92,6 +92,10 @@ Json requested_endpoint(const std::string& network,
                         const std::string& id,
                         const CopyOptions& options) {
   auto endpoint = Json::object();
+  if (const auto at = options.mac_addresses.find(network); at != options.mac_addresses.end())
+    endpoint.set("MacAddress", at->second);
+  if (const auto priority = reported["GwPriority"].integer(); priority != 0)
+    endpoint.set("GwPriority", priority);
   if (!is_user_defined_network(network)) return endpoint;
   if (const auto at = options.addresses.find(network); at != options.addresses.end())
     endpoint.set("IPAMConfig", Json::object({{"IPv4Address", at->second}}));
@@ -167,8 +171,8 @@ ContainerSpec copy_container_spec(const Container& model,
     auto endpoint = requested_endpoint(at->first, at->second, model.id, options);
     if (!in_body) {
       spec.networks.emplace_back(at->first, std::move(endpoint));
-    } else if (is_user_defined_network(at->first)) {
-      host.set("NetworkMode", at->first);
+    } else if (!endpoint.fields().empty()) {
+      if (is_user_defined_network(at->first)) host.set("NetworkMode", at->first);
       endpoints.set(at->first, std::move(endpoint));
     }
   }

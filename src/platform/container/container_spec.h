@@ -27,6 +27,7 @@ struct CopyOptions {
   // The IP addresses to request for the copy, keyed by network name. Used when the container
   // runtime does not report whether the original container's addresses are static.
   std::map<std::string, std::string> addresses = {};
+  std::map<std::string, std::string> mac_addresses = {};  // see mac_addresses.h
 };
 
 // Returns the requests that clone the container `model` with a new image. The clone keeps the

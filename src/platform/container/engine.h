@@ -14,7 +14,8 @@
 // Client for the HTTP API of a container runtime ("engine"), either Docker or Podman. Connects to
 // the runtime's socket locally or over ssh. Both runtimes support the Docker API; the response
 // parsers in container.h handle their differences.
-// Source: docs.docker.com/engine/api (v1.41), docs.podman.io/en/latest/_static/api.html (compat).
+// Paths have no API version, so each engine uses its latest, from 1.41 on.
+// Source: moby api/docs/CHANGELOG.md (1.41 to 1.56), docs.podman.io/en/latest/_static/api.html (compat).
 namespace platform {
 
 struct EngineRequest {

@@ -159,6 +159,10 @@ void EngineLab::restart() const {
   script({"restart"});
 }
 
+void EngineLab::reboot() const {
+  script({"reboot"});
+}
+
 std::string image_of(const support::Release& release) {
   return "natsctl-lab:" + release.version;
 }

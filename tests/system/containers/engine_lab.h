@@ -50,6 +50,7 @@ class EngineLab {
   std::vector<std::string> notes();  // the names of natsctl's volumes
 
   void restart() const;  // of the engine, not of its containers
+  void reboot() const;   // like a power failure of its host
   void init_swarm() const;
 
  private:

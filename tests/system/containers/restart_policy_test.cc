@@ -21,17 +21,20 @@ void check_engine_still_works(const std::string& type, const std::string& policy
   const auto restart = [&](const auto&) {
     engine.post("/containers/" + host.node.executor.container + "/restart");
   };
-  support::check_owner_still_works(host, {{"crash", crash}, {"restart", restart}});
+  const auto reboot = [&](const auto&) { engine.reboot(); };
+  support::check_owner_still_works(host,
+                                   {{"crash", crash}, {"restart", restart}, {"reboot", reboot}});
+  CHECK(engine.get("/containers/json?all=1").items().size() == 1);
 }
 
 }  // namespace
 
 TEST_SUITE("containers: restart policy") {
-  TEST_CASE("Docker brings back the new release after a crash and a restart") {
+  TEST_CASE("Docker brings back the new release after a crash, a restart and a reboot") {
     check_engine_still_works("docker", "unless-stopped");
   }
 
-  TEST_CASE("Podman brings back the new release after a crash and a restart") {
+  TEST_CASE("Podman brings back the new release after a crash, a restart and a reboot") {
     check_engine_still_works("podman", "always");
   }
 }

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "platform/container/container_names.h"
+#include "platform/container/mac_addresses.h"
 #include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
@@ -150,6 +151,44 @@ TEST_SUITE("platform: images are staged") {
     CHECK(has(refusal, "[wrong-release]"));
     CHECK(has(refusal, "sha256:000"));
     CHECK_FALSE(fixture.engine->was_requested("POST /containers/create"));
+  }
+
+  TEST_CASE("the plan may pin an image by its registry digest, which every image store reports") {
+    ContainerFixture fixture;
+    fixture.release.image_id.assign(64, '1');
+    auto image = *Json::parse(recorded("image"));
+    image.set("RepoDigests", std::vector{"nats@sha256:" + fixture.release.image_id});
+    fixture.respond("GET /images/nats:2.9.10/json", image.dump());
+    CHECK(fixture.executor->stage(fixture.release));
+  }
+
+  TEST_CASE("a failed pull is reported if the engine sends only the error's details") {
+    ContainerFixture fixture;
+    fixture.release.image = "nats:9";
+    fixture.respond("POST /images/create",
+                    std::string(R"({"errorDetail":{"message":"no space"}})"));
+    CHECK(has(fixture.refusal(), "no space"));
+  }
+
+  TEST_CASE("MAC addresses are kept if the engine neither derives them nor reports a fixed one") {
+    using Addresses = std::map<std::string, std::string>;
+    const auto kept = [](const std::string& api, const std::string& driver, int pid) {
+      ContainerFixture fixture;
+      fixture.respond("GET /version", fmt::format(R"({{"ApiVersion":"{}"}})", api));
+      fixture.respond("GET /networks/lan", fmt::format(R"({{"Driver":"{}"}})", driver));
+      fixture.respond("GET /v1.51/containers/c1/json",
+                      std::string(R"({"Config":{"MacAddress":"fixed"}})"));
+      const auto container = platform::read_container(*Json::parse(fmt::format(
+          R"({{"Id":"c1","State":{{"Pid":{}}},"HostConfig":{{"NetworkMode":"lan"}},
+              "NetworkSettings":{{"Networks":{{"lan":{{"MacAddress":"{}"}}}}}}}})",
+          pid,
+          pid == 0 ? "" : "current")));
+      return *platform::fetch_mac_addresses(*fixture.engine, fixture.node.executor, container);
+    };
+    CHECK(kept("1.52", "macvlan", 7) == Addresses{{"lan", "current"}});
+    CHECK(kept("1.52", "macvlan", 0) == Addresses{{"lan", "fixed"}});
+    CHECK(kept("1.52", "ipvlan", 7).empty());
+    CHECK(kept("1.47", "bridge", 7).empty());
   }
 
   TEST_CASE("a missing image is pulled by its exact name, and registry errors are reported") {

@@ -107,7 +107,6 @@ TEST_SUITE("platform: container inspection") {
       state.set("Running", false);
       const auto stopping = changed(engine, {"State"}, state);
       CHECK(stopping.running);
-      CHECK(stopping.stopping);
       state.set("Pid", 0);
       state.set("Running", true);
       state.set("Status", "restarting");
@@ -315,6 +314,19 @@ TEST_SUITE("platform: container spec") {
     REQUIRE(recipe.networks.size() == 1);
     CHECK(recipe.networks[0].first == "metrics");
     CHECK(recipe.networks[0].second["Aliases"].texts() == std::vector<std::string>{"nats"});
+  }
+
+  TEST_CASE("a copy keeps the MAC address and the gateway priority of each network") {
+    const auto networks =
+        *Json::parse(R"({"Networks":{"shop_default":{},"lan":{"GwPriority":5}}})");
+    const auto recipe = platform::copy_container_spec(
+        changed("docker", {"NetworkSettings"}, networks),
+        recorded("docker", "image"),
+        {.mac_addresses = {{"shop_default", "02:00:00:00:00:01"}, {"lan", "02:00:00:00:00:02"}}});
+    CHECK(recipe.body["NetworkingConfig"]["EndpointsConfig"]["shop_default"]["MacAddress"].text() ==
+          "02:00:00:00:00:01");
+    CHECK(recipe.networks.at(0).second["MacAddress"].text() == "02:00:00:00:00:02");
+    CHECK(recipe.networks.at(0).second["GwPriority"].integer() == 5);
   }
 
   TEST_CASE("the default and host networks get no endpoint settings") {
