@@ -9,6 +9,7 @@
 #include "config/draft.h"
 #include "config/server_args.h"
 #include "nats/config_parser.h"
+#include "nats/config_warnings.h"
 #include "plan/secret_arguments.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -323,12 +324,8 @@ std::string explain_config_error(std::string_view error) {
   return text;
 }
 
-// Source: nats-server server/errors.go (configWarningErr), and each use of `warnings` in server/opts.go.
 std::string rejection_in(const base::CommandResult& test) {
-  static const std::regex warning(
-      R"((:\d+:\d+: (invalid use of field "|Cluster 'ping_interval' will reset to |)"
-      R"(Trace destination sampling ignored |proxy configuration will (be ignored|only be used))|)"
-      R"(: config has no values or is empty$))");
+  static const std::regex warning(nats::kConfigWarning);
   constexpr std::size_t kMaxSearched = 4096;  // std::regex recurses for each character
   if (test.ok()) return {};
   auto lines = base::split(base::trim(test.output), '\n');

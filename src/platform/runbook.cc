@@ -56,6 +56,10 @@ std::string Runbook::as_root(const std::string& command) const {
   return on_host(spec().sudo && !spec().user_unit ? "sudo " + command : command);
 }
 
+std::string Runbook::ignoring_warnings(const std::string& command) {
+  return fmt::format("OUTPUT=$({} 2>&1) || only_warnings", command);
+}
+
 std::string Runbook::systemctl() const {
   return spec().user_unit ? "systemctl --user" : "systemctl";
 }

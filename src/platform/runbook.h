@@ -13,7 +13,7 @@ namespace platform {
 using Lines = std::vector<std::string>;
 
 // Generates the shell commands that let an operator perform an executor's operations by hand. Only
-// read_deployment() and signal() do I/O. Commands may call the `await` shell function from playbook/runbook.h.
+// read_deployment() and signal() do I/O. Commands may call the shell functions `await` and `only_warnings` from playbook/runbook.h.
 class Runbook {
  public:
   Runbook(plan::Node node, plan::Release release);
@@ -53,6 +53,9 @@ class Runbook {
   std::string on_host(const std::string& command) const;
   std::string reading_input(const std::string& command) const;
   std::string as_root(const std::string& command) const;
+
+  // Wraps a command that runs `nats-server -t`, which also fails for warnings.
+  static std::string ignoring_warnings(const std::string& command);
 
   // Returns the command for controlling the node's systemd unit: "systemctl" or "systemctl --user".
   std::string systemctl() const;

@@ -3,6 +3,7 @@
 
 #include "base/shell.h"
 #include "net/transport.h"
+#include "platform/host/host_script.h"
 #include "platform/sudo.h"
 
 #include <fmt/format.h>
@@ -11,11 +12,13 @@ namespace platform {
 
 namespace {
 
-// The password is the first line of the remote command's stdin, and reaches sudo as in host/sudo.sh.
-// The prompt comes last, because it would consume the lines that are pasted after it.
-constexpr std::string_view kPasswordSetup = R"sh(REMOTE_SUDO='IFS= read -r password; sudo() (
-  keep=; [ "$1" != -E ] || {{ keep=-E; shift; }}; exec 6<&0; read -r holder _ </proc/self/stat
-  printf "%s\n" "$password" | command sudo $keep -S -k -p "" sh -c "exec \"\$@\" </proc/$holder/fd/6" sh "$@" 6<&-; exit ); '
+// The password is the first line of the remote command's stdin. The prompt comes last, because it would
+// consume the lines that are pasted after it.
+constexpr std::string_view kPasswordSetup = R"sh(REMOTE_SUDO=$(cat <<'END'
+{functions}
+read_sudo_password; sudo() ( unset -f sudo; run_sudo 'exec "$@"' sh "$@" );
+END
+)
 ssh() {{
   [[ ${{*: -1}} = *'sudo '* ]] || {{ command ssh {options}"$@"; return; }}
   [ -n "$SUDO_PASSWORD" ] || {{ echo 'no sudo password; paste the setup block again' >&2; return 1; }}
@@ -38,6 +41,7 @@ base::Result<std::string> prepare_sudo_for_runbook(plan::Plan& plan) {
       const auto file = spec.ssh_config.string();
       setup =
           fmt::format(kPasswordSetup,
+                      fmt::arg("functions", sudo_script()),
                       fmt::arg("options", file.empty() ? "" : "-F " + base::shell_word(file) + " "),
                       fmt::arg("host", base::shell_word(spec.host)));
     }

@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "nats/config_warnings.h"
 #include "playbook/render.h"
 #include "playbook/script_merger.h"
 
@@ -196,6 +197,7 @@ runs() {{ is varz ".version == \"$1\""; }}
 {restored}identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
 replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
 healthy() {{ {check}; }}
+only_warnings() {{ local w={warning}; echo "$OUTPUT"; grep -qE "$w" <<<"$OUTPUT" && ! grep -qvE "$w|^$|^nats-server: v[0-9]" <<<"$OUTPUT"; }}
 {functions}```
 
 )sh";
@@ -262,7 +264,7 @@ std::string step_title(const Step& step) {
 // Returns where the commands take effect: "on `$HOST`", "on this host". Ignores read-only checks
 // and indented continuation lines.
 std::string describe_hosts(const std::string& script) {
-  static const std::regex remote(R"(^(?:ssh (?:-n )?|\w+ --host ssh://)([^ ]+))");
+  static const std::regex remote(R"(^(?:OUTPUT=\$\()?(?:ssh (?:-n )?|\w+ --host ssh://)([^ ]+))");
   static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|#| |fi$))");
   Texts hosts;
   for (const auto& line : base::split(script, '\n')) {
@@ -568,6 +570,7 @@ class Procedure {
         fmt::arg("names", base::join(names, " ")),
         fmt::arg("ssh", ssh),
         fmt::arg("request", request),
+        fmt::arg("warning", base::shell_word(nats::kConfigWarning)),
         fmt::arg("check", check),
         fmt::arg("restored", restored),
         fmt::arg("timeout", std::chrono::ceil<std::chrono::seconds>(timeout).count()));

@@ -11,6 +11,7 @@
 #include "platform/container/container_signal.h"
 #include "platform/container/container_spec.h"
 #include "platform/container/engine.h"
+#include "platform/container/mac_addresses.h"
 #include "platform/platform.h"
 
 #include <fmt/core.h>
@@ -66,6 +67,7 @@ class ContainerRunbook final : public Runbook {
     }
     model_ = *found;
     model_image_ = TRY(client->image(model_.image));
+    mac_addresses_ = TRY(fetch_mac_addresses(*client, spec(), model_));
     if (const auto next = client->image(release().image)) next_image_ = *next;
     const auto service = compose_of(model_);
     if (service && !service->files.empty()) read_compose_project(*service);
@@ -85,14 +87,14 @@ class ContainerRunbook final : public Runbook {
   }
 
   std::string test_config() const override {
-    return on_host(fmt::format(
+    return ignoring_warnings(on_host(fmt::format(
         "{0} container inspect --format '{{{{range .Config.Env}}}}{{{{println .}}}}{{{{end}}}}' "
         "{1} |\n"
         "  {0} run --rm --network none --env-file /dev/stdin --volumes-from {1}:ro {2} -t {3}",
         engine(),
         name(),
         shell_word(release().image),
-        base::shell_line(plan::without_secrets(start_spec(node()).args))));
+        base::shell_line(plan::without_secrets(start_spec(node()).args)))));
   }
 
   Lines activate() const override { return select(release().image); }
@@ -244,6 +246,7 @@ class ContainerRunbook final : public Runbook {
     CopyOptions options{
         .image = image, .image_id = {}, .defaults = known.is_null() ? unknown : known["Config"]};
     if (spec().type == "podman") options.addresses = addresses_by_network(model_);
+    options.mac_addresses = mac_addresses_;
     const auto copy = copy_container_spec(model_, model_image_, options);
 
     auto present = model_.response["Config"];
@@ -314,6 +317,7 @@ class ContainerRunbook final : public Runbook {
   Container model_;  // empty for a unit that is stopped
   Json model_image_;
   Json next_image_;  // null if the engine does not have it yet
+  std::map<std::string, std::string> mac_addresses_;
   std::optional<Compose> compose_;
 };
 

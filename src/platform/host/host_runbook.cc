@@ -2,6 +2,7 @@
 #include "platform/host/host_runbook.h"
 
 #include "base/shell.h"
+#include "base/text.h"
 #include "net/transport.h"
 #include "plan/secret_arguments.h"
 #include "platform/host/script_call.h"
@@ -110,12 +111,19 @@ class HostRunbook final : public Runbook {
   // supervised process has been reaped; a plain process may remain a zombie.
   Lines restart() const override {
     const bool is_supervised = has_unit() || !spec().start.empty();
-    return {on_host(
+    const auto line =
         fmt::format("pid={}; [ ${{pid:-0}} != 0 ] && {} && while {}; do sleep 0.1; done; {}",
                     pid(),
                     as_admin("kill -USR2 $pid"),
                     is_supervised ? "[ -e /proc/$pid ]" : "grep -qs . /proc/$pid/cmdline",
-                    start_command()))};
+                    start_command());
+    const auto [print, read] = secret_handover();
+    if (print.empty()) return {on_host(line)};
+    return {
+        fmt::format("{} < <({})",
+                    reading_input(fmt::format(
+                        "{{ {} && {{ {} }}; }}", read, line + (line.ends_with('&') ? "" : ";"))),
+                    print)};
   }
 
   std::string signal(Signal signal) const override {
@@ -169,7 +177,7 @@ class HostRunbook final : public Runbook {
     const auto server = shell_word(binary) + arguments();
     const auto environment = spec().launcher.empty() ? "/dev/null" : shell_word(dir / "environ");
     // Root opens no file for the server of another user.
-    const auto line =
+    auto line =
         has_other_user()
             ? fmt::format(
                   "[ -e {0} ] || install -m 600 -o {1} /dev/null {0}; cat {2} | setsid {3} "
@@ -180,7 +188,34 @@ class HostRunbook final : public Runbook {
                   launcher,
                   server)
             : fmt::format("setsid {} {} >> {} 2>&1 < {} &", launcher, server, log, environment);
-    return spec().sudo ? "sudo -E sh -c " + shell_word(line) : line;
+    if (!spec().sudo) return line;
+    const auto [print, read] = secret_handover();
+    if (print.empty()) return "sudo sh -c " + shell_word(line);
+    return fmt::format("{} | sudo sh -c {}", print, shell_word(read + "; " + line));
+  }
+
+  struct SecretHandover {
+    std::string print;  // fails if a variable is not set; empty if there are no secrets
+    std::string read;
+  };
+
+  // Returns the commands that pass the variables of arguments() through a pipe. Neither ssh nor sudo-rs
+  // passes on the environment, and sudo logs the variables that it is asked for by name.
+  SecretHandover secret_handover() const {
+    if (has_unit() || !spec().start.empty()) return {};
+    const auto line = arguments();
+    Lines values;
+    Lines reads;
+    for (int number = 1; line.find(secret_variable(number)) != std::string::npos; ++number) {
+      values.push_back(secret_variable(number));
+      reads.push_back(fmt::format("IFS= read -r SECRET_{}", number));
+    }
+    if (values.empty()) return {};
+    return {"printf '%s\\n' " + base::join(values, " "), base::join(reads, " && ")};
+  }
+
+  static std::string secret_variable(int number) {
+    return fmt::format("\"${{SECRET_{}:?see the saved arguments}}\"", number);
   }
 
   std::string server_user() const {
@@ -233,10 +268,10 @@ class HostRunbook final : public Runbook {
   // Like as_server(), but with the server's environment, which the config may use.
   std::string test_with(const std::string& binary) const {
     const auto test = fmt::format("{} -t -c {}", binary, shell_word(node().config.string()));
-    if (spec().launcher.empty()) return on_host(sudo(test));
-    return on_host(fmt::format("{} | {}",
-                               sudo(fmt::format("cat /proc/{}/environ", pid())),
-                               sudo(spec().launcher + " " + test)));
+    if (spec().launcher.empty()) return ignoring_warnings(on_host(sudo(test)));
+    return ignoring_warnings(on_host(fmt::format("{} | {}",
+                                                 sudo(fmt::format("cat /proc/{}/environ", pid())),
+                                                 sudo(spec().launcher + " " + test))));
   }
 
   std::string divert() const { return on_host(sudo("dpkg-divert --rename " + program())); }
@@ -285,11 +320,19 @@ class HostRunbook final : public Runbook {
     return {divert(), install_binary(binary, program() + ".distrib")};
   }
 
-  // SYSTEMD_OFFLINE keeps the package from restarting a server.
+  // SYSTEMD_OFFLINE keeps the package from restarting a server. apt refuses to change a held package or to
+  // downgrade one unless that is allowed, and then drops the hold. Source: apt-get(8)
   Lines install_package(const std::string& package) const {
-    return {on_host(sudo(
-                "env SYSTEMD_OFFLINE=1 apt-get install -y -o Dpkg::Options::=--force-confold " +
-                shell_word(package) + " </dev/null")),
+    const auto name = shell_word(package.substr(0, package.find('=')));
+    const auto install = sudo(
+        "env SYSTEMD_OFFLINE=1 apt-get install -y --no-install-recommends --allow-downgrades "
+        "--allow-change-held-packages -o Dpkg::Options::=--force-confold " +
+        shell_word(package));
+    return {on_host(fmt::format(
+                "held=$(apt-mark showhold {}); {} </dev/null && {{ [ -z \"$held\" ] || {}; }}",
+                name,
+                install,
+                sudo("apt-mark hold " + name))),
             on_host(sudo("systemctl daemon-reload"))};
   }
 
@@ -350,8 +393,7 @@ class HostRunbook final : public Runbook {
         "ln -sfnT releases/{} {}", version, shell_word((spec().dir / "current").string()))));
   }
 
-  // Returns the server's arguments with variables for secrets. The shell refuses to run the line
-  // until they are set.
+  // Returns the server's arguments with variables for secrets.
   std::string arguments() const {
     std::string line;
     int secrets = 0;
@@ -361,7 +403,7 @@ class HostRunbook final : public Runbook {
       for (auto mark = argument.find(plan::kSecret); mark != std::string::npos;
            mark = argument.find(plan::kSecret, at)) {
         if (mark > at) line += shell_word(argument.substr(at, mark - at));
-        line += fmt::format("\"${{SECRET_{}:?see the saved arguments}}\"", ++secrets);
+        line += secret_variable(++secrets);
         at = mark + plan::kSecret.size();
       }
       if (at < argument.size() || argument.empty()) line += shell_word(argument.substr(at));

@@ -1,4 +1,4 @@
-# The only function that runs sudo. It precedes enter.sh; platform/sudo.h describes the mechanism.
+# The only function that runs sudo. It precedes enter.sh, and runbooks contain it; platform/sudo.h describes the mechanism.
 
 unset sudo_password # It must not be exported.
 sudo_password=

@@ -131,8 +131,9 @@ class PodRunbook final : public Runbook {
         "while phase | grep -qE 'Pending|Running'; do sleep 1; done; PHASE=$(phase)\n"
         "OUTPUT=$({kubectl} logs {name} --all-containers --ignore-errors); echo \"$OUTPUT\"\n"
         "{kubectl} delete pod {name} --wait=false\n"
-        "[[ $PHASE = Succeeded && $OUTPUT = *{version}* ]] || {{ echo 'FAILED: trial Pod'; false; "
-        "}}",
+        "[[ $OUTPUT = *{version}* ]] && {{ [[ $PHASE = Succeeded ]] || only_warnings >/dev/null; "
+        "}} || "
+        "{{ echo 'FAILED: trial Pod'; false; }}",
         fmt::arg("kubectl", base::shell_line(kubectl_command(spec()))),
         fmt::arg("set", set()),
         fmt::arg("program", shell_word(program)),

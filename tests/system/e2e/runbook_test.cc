@@ -62,6 +62,27 @@ TEST_SUITE("e2e: runbook") {
            "if replaced; then exit 1; fi\n");
   }
 
+  TEST_CASE("a runbook's config test passes despite a warning, and fails for an error") {
+    auto options = e2e::quick();
+    options.from = support::Release::real("2.10");
+    options.to = support::Release::real("newest");
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto runbook = testbed.natsctl({"runbook", testbed.plan()}).text;
+    const auto begin = runbook.find("OUTPUT=$(");
+    REQUIRE_MESSAGE(begin != std::string::npos, runbook);
+    const auto script = support::script_of_setup(runbook) + "use A\n" +
+                        runbook.substr(begin, runbook.find('\n', begin) - begin);
+    const auto passes_with = [&](const std::string& config) {
+      testbed.file("A.conf", config);
+      testbed.file("B.conf", config);
+      return base::run_command({{"bash", "-ec", "cd \"$0\"\n" + script, testbed.path("")}})->ok();
+    };
+    CHECK(passes_with("port: 1\n"));
+    CHECK(passes_with("write_deadline: 2\n"));
+    CHECK_FALSE(passes_with("write_deadline: 2\nprot: 1\n"));
+  }
+
   TEST_CASE("a runbook says where it comes from, and what undoing it would risk") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};

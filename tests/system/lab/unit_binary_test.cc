@@ -3,6 +3,7 @@
 // What an upgrade and a rollback do to the program of a systemd unit and to its package (I26).
 #include "base/wait.h"
 #include "platform/platform.h"
+#include "platform/runbook.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
 #include "tests/system/lab/lab.h"
@@ -91,6 +92,20 @@ struct ProgramHost {
 }  // namespace
 
 TEST_SUITE("exec: the program of a unit") {
+  TEST_CASE_FIXTURE(ProgramHost, "a runbook upgrades a held package, and keeps the hold") {
+    offer_new_package();
+    on("apt-mark hold nats-server");
+    host.start_foreign();
+    const auto release = from_apt();
+    REQUIRE(release.package == "nats-server=" + new_version + "-1");
+    const plan::Node there{
+        .executor = {.service = "nats-server", .program = "/usr/sbin/nats-server"}};
+    for (const auto& line : platform::make_runbook(there, release)->activate())
+      on(line);
+    CHECK(package() == new_version + "-1");
+    CHECK(on("apt-mark showhold") == "nats-server\n");
+  }
+
   TEST_CASE_FIXTURE(ProgramHost,
                     "a dpkg diversion survives apt upgrade, and a rollback removes it") {
     on("chown root:nats /usr/sbin/nats-server && chmod 750 /usr/sbin/nats-server");

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/process.h"
+#include "tests/support/eventually.h"
 #include "tests/support/temp_dir.h"
 
 #include <memory>
@@ -96,6 +97,35 @@ TEST_SUITE("platform: runbook") {
     CHECK_FALSE(read());
     CHECK(platform::manual_user_switch(context, "0").find("--ambient-caps=-all,+cap_10") !=
           std::string::npos);
+  }
+
+  TEST_CASE("secret arguments pass ssh and sudo, and the server is not stopped without them") {
+    const support::TempDir dir;
+    const auto executable = [&](const std::string& name, const std::string& script) {
+      std::filesystem::permissions(dir.file(name, "#!/bin/sh\n" + script + "\n"),
+                                   std::filesystem::perms::owner_all);
+    };
+    executable("ssh", R"(exec env -i PATH="$PATH" sh -c "$2")");
+    executable("sudo",
+               R"([ "$1" != kill ] || exec touch "$0.stopped"; exec env -i PATH="$PATH" "$@")");
+    executable("current/nats-server", R"(echo "$@" >"$0.part" && mv "$0.part" "$0.arguments")");
+    const auto runbook = platform::make_runbook(
+        {.name = "A",
+         .args = {"--pass", "p"},
+         .pid_file = dir.file("pid", "2147483647"),
+         .executor = {.type = "ssh", .dir = dir.path(), .host = "h1", .sudo = true}},
+        kRunbookRelease);
+    const auto restart = [&](const std::string& variables) {
+      const auto script = variables + " PATH=$0:$PATH\n" + runbook->restart().at(0);
+      return base::run_command({{"bash", "-c", script, dir.path()}})->ok();
+    };
+    CHECK_FALSE(restart(""));
+    CHECK_FALSE(std::filesystem::exists(dir / "sudo.stopped"));
+    CHECK(restart(R"(SECRET_1=' a$b')"));
+    CHECK(std::filesystem::exists(dir / "sudo.stopped"));
+    const auto written = dir / "current/nats-server.arguments";
+    support::eventually("the server has started", [&] { return std::filesystem::exists(written); });
+    CHECK(base::read_or_empty(written).find("--pass  a$b") != std::string::npos);
   }
 
   TEST_CASE("a container is drained and started again, and keeps its restart policy") {
