@@ -38,8 +38,10 @@ Result<std::string> check_sudo_password(net::Transport& transport, const std::st
       {.argv = {"sh", "-c", script}, .input = password + "\n", .separate_stderr = true}));
   if (result.ok()) return std::string();
   auto lines = base::split(result.errors, '\n');
-  std::erase_if(lines,
-                [](auto& line) { return line.empty() || line.starts_with("This incident"); });
+  // sudo-rs asks again after a wrong password, and from 0.2.11 on then reports that it got none.
+  std::erase_if(lines, [](auto& line) {
+    return line.empty() || line.starts_with("This incident") || line.ends_with("but not attempted");
+  });
   return lines.empty() ? fmt::format("exit status {}", result.status) : lines.back();
 }
 
@@ -79,7 +81,8 @@ class SudoPasswords {
       const auto said = TRY(check_sudo_password(transport, latest_));
       if (said.empty()) return {};
       latest_.clear();
-      const bool is_wrong = said.find("incorrect") != std::string::npos;
+      const bool is_wrong = said.find("incorrect") != std::string::npos ||
+                            said.find("Authentication failed") != std::string::npos;
       if (!is_wrong || attempts == 0 || source_.attempts == 1)
         refuse(transport.host(), said, is_wrong);
     }

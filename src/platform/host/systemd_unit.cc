@@ -272,9 +272,9 @@ std::map<std::string, std::string> variables_of(const SystemdUnit& unit) {
 bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
   static const std::regex automatic(
       "PATH|LANG|USER|LOGNAME|HOME|SHELL|TERM|TMPDIR|INVOCATION_ID|JOURNAL_STREAM|LOG_NAMESPACE|"
-      "NOTIFY_SOCKET|PIDFILE|FDSTORE|PWD|OLDPWD|SHLVL|_|"
-      "(MAINPID|MANAGERPID|SYSTEMD_|XDG_|LISTEN_FD|LISTEN_PID|WATCHDOG_|MEMORY_PRESSURE_|TRIGGER_)."
-      "*|"
+      "NOTIFY_SOCKET|PIDFILE|FDSTORE|DEBUG_INVOCATION|PWD|OLDPWD|SHLVL|_|"
+      "(MAINPID|MANAGERPID|SYSTEMD_|XDG_|LISTEN_FD|LISTEN_PID|WATCHDOG_|TRIGGER_).*|"
+      "(MEMORY|CPU|IO)_PRESSURE_(WATCH|WRITE)|"
       "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY");
   const auto& inherited = unit.inherited_variables;
   return std::regex_match(name, automatic) || base::contains(inherited, name);

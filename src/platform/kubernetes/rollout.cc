@@ -26,13 +26,14 @@ const Json* same_manager_in(const Json& entries, const Json& entry) {
 }
 
 // The strategy becomes part of a patch, so it must have no other fields and no directives.
-bool is_rolling_update(const Json& strategy) {
+bool is_automatic_strategy(const Json& strategy) {
   const auto has_only = [](const Json& object, const char* one, const char* other) {
     return std::ranges::all_of(object.fields(), [&](const Json::Field& field) {
       return field.first == one || field.first == other;
     });
   };
-  return strategy["type"].text() == "RollingUpdate" &&
+  const auto type = strategy["type"].text();  // Source: kubernetes/api apps/v1/types.go
+  return (type == "RollingUpdate" || type == "Recreate") &&
          has_only(strategy, "type", "rollingUpdate") &&
          has_only(strategy["rollingUpdate"], "partition", "maxUnavailable");
 }
@@ -44,7 +45,7 @@ Result<Rollout> read_rollout(const StatefulSet& set) {
   if (text.empty()) return Rollout();
   const auto json = Json::parse(text);
   const auto strategy = json ? (*json)["former_strategy"] : Json();
-  if (!json || (!strategy.is_null() && !is_rolling_update(strategy))) {
+  if (!json || (!strategy.is_null() && !is_automatic_strategy(strategy))) {
     return base::Error(
         base::ErrorCode::invalid,
         fmt::format("StatefulSet {}: the annotation {} contains a value that natsctl did not "

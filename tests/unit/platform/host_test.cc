@@ -267,6 +267,9 @@ TEST_SUITE("platform: hosts") {
                {"F", "ab"},
                {"G", ""},
                {"DISPLAY", ":0"},
+               {"CPU_PRESSURE_WATCH", "/dev/null"},
+               {"IO_PRESSURE_WRITE", "c29tZQ=="},
+               {"DEBUG_INVOCATION", "1"},
                {"INVOCATION_ID", "1"}};
     CHECK(support::problem_ids(platform::audit_unit(unit, {})).empty());
     running.erase("A");

@@ -357,7 +357,7 @@ TEST_SUITE("platform: pods") {
       CHECK(trial["spec"][field.first] == field.second);
   }
 
-  TEST_CASE("only a rolling update is accepted as the former strategy") {
+  TEST_CASE("only a strategy that natsctl replaces is accepted as the former strategy") {
     const auto is_accepted = [](const std::string& strategy) {
       const auto set = set_of(changed(recorded("statefulset"),
                                       {"metadata", "annotations", platform::kRolloutAnnotation},
@@ -366,7 +366,8 @@ TEST_SUITE("platform: pods") {
     };
     CHECK(is_accepted(R"({"type":"RollingUpdate","rollingUpdate":{"partition":0}})"));
     CHECK_FALSE(is_accepted(R"({"type":"RollingUpdate","$patch":"delete"})"));
-    CHECK_FALSE(is_accepted(R"({"type":"Recreate"})"));
+    CHECK(is_accepted(R"({"type":"Recreate"})"));
+    CHECK_FALSE(is_accepted(R"({"type":"Other"})"));
     CHECK_FALSE(is_accepted("{"));
   }
 
