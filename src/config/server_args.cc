@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "config/key_paths.h"
+#include "nats/arguments.h"
 #include "nats/url.h"
 
 #include <algorithm>
@@ -12,7 +13,9 @@
 
 namespace config {
 
+using nats::Argument;
 using nats::ConfigValue;
+using nats::parse_arguments;
 
 namespace {
 
@@ -51,46 +54,10 @@ constexpr auto kFlags = std::to_array<Flag>({
     {"sd store_dir", "store_dir"},
 });
 
-// The other flags that take no value.
-constexpr std::string_view kLogFlags = "D V DV VV DVV T t debug trace logtime logtime_utc s syslog";
-
 const Flag* find_flag(const std::string& name) {
   const auto* found = std::ranges::find_if(
       kFlags, [&](const Flag& flag) { return base::contains(base::split(flag.names, ' '), name); });
   return found == kFlags.end() ? nullptr : found;
-}
-
-bool takes_value(const std::string& name) {
-  if (const auto* flag = find_flag(name))
-    return flag->type != FlagType::boolean && flag->type != FlagType::block;
-  return !base::contains(base::split(kLogFlags, ' '), name);
-}
-
-struct Argument {
-  std::string name = {};  // empty for a positional argument
-  std::string value = {};
-  std::vector<std::string> words = {};
-
-  bool is_config() const { return name == "c" || name == "config"; }
-};
-
-// nats-server accepts one or two dashes.
-std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
-  std::vector<Argument> result;
-  for (std::size_t i = 0; i < args.size(); ++i) {
-    auto& argument = result.emplace_back(Argument{.words = {args[i]}});
-    if (!args[i].starts_with("-")) continue;
-    const auto flag = args[i].substr(args[i].starts_with("--") ? 2 : 1);
-    const auto equals = flag.find('=');
-    argument.name = flag.substr(0, equals);
-    if (equals != std::string::npos) {
-      argument.value = flag.substr(equals + 1);
-    } else if (takes_value(flag) && i + 1 < args.size()) {
-      argument.value = args[++i];
-      argument.words.push_back(argument.value);
-    }
-  }
-  return result;
 }
 
 // If the config has an address like "127.0.0.1:4222", the flag replaces its host or its port.
@@ -177,11 +144,7 @@ CommandLine read_command_line(const std::vector<std::string>& command,
 }
 
 std::string find_config_argument(const std::vector<std::string>& args) {
-  std::string file;
-  for (const auto& argument : parse_arguments(args)) {
-    if (argument.is_config()) file = argument.value;
-  }
-  return file;
+  return nats::find_flag_value(args, {"c", "config"});
 }
 
 void apply_arguments(ConfigValue& tree, const std::vector<std::string>& args) {

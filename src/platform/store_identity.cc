@@ -2,8 +2,7 @@
 #include "platform/store_identity.h"
 
 #include "base/text.h"
-
-#include <optional>
+#include "platform/mounts.h"
 
 #include <fmt/core.h>
 
@@ -33,23 +32,6 @@ case $(stat -f -c %T "$at/."):$changed in
   *) echo "store $inode $changed" ;;
 esac
 )sh";
-
-struct MountedPath {
-  const Json* mount;
-  Path below;  // the mount point
-};
-
-std::optional<MountedPath> find_innermost_mount(const Json& mounts,
-                                                const char* mount_point,
-                                                const Path& directory) {
-  std::optional<MountedPath> found;
-  for (const auto& mount : mounts.items()) {
-    const auto below = directory.lexically_relative(mount[mount_point].text());
-    if (below.empty() || *below.begin() == "..") continue;
-    if (!found || below.native().size() < found->below.native().size()) found = {&mount, below};
-  }
-  return found;
-}
 
 std::string identity_of(const std::string& volume, const Path& path) {
   return fmt::format("{} {}", volume, (Path("/") / path / "").lexically_normal().string());

@@ -6,6 +6,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "nats/arguments.h"
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "net/ssh_timeouts.h"
@@ -577,17 +578,7 @@ Result<ServerExit> HostExecutor::find_exit(const base::ProcessId& id) {
 std::string HostExecutor::find_server_file(const ServerContext& context,
                                            const std::vector<std::string>& flags,
                                            const std::vector<std::string>& keys) {
-  const auto& words = context.arguments;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const auto equals = words[i].find('=');
-    const auto option = words[i].substr(0, equals);
-    const auto is_it = [&](const auto& flag) {
-      return option == "-" + flag || option == "--" + flag;
-    };
-    if (std::ranges::none_of(flags, is_it)) continue;
-    if (equals != std::string::npos) return words[i].substr(equals + 1);
-    if (i + 1 < words.size()) return words[i + 1];
-  }
+  if (auto file = nats::find_flag_value(context.arguments, flags); !file.empty()) return file;
   const auto read = [this](const plan::fs::path& file) { return read_file(file); };
   const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
   if (!text) return {};

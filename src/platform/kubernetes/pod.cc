@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "platform/mounts.h"
 
 #include <algorithm>
 #include <regex>
@@ -285,14 +286,8 @@ const Json& container_in(const Json& spec, const std::string& name) {
 }
 
 const Json* find_mount(const Json& container, const plan::fs::path& file) {
-  const Json* found = nullptr;
-  for (const auto& mount : container["volumeMounts"].items()) {
-    const plan::fs::path at = mount["mountPath"].text();
-    const bool is_more_specific =
-        found == nullptr || at.string().size() > (*found)["mountPath"].text().size();
-    if ((file == at || base::is_below(file, at)) && is_more_specific) found = &mount;
-  }
-  return found;
+  const auto found = find_innermost_mount(container["volumeMounts"], "mountPath", file);
+  return found ? found->mount : nullptr;
 }
 
 std::string server_container(const Json& spec) {
