@@ -68,8 +68,17 @@ bool are_servers_advertised(Session& session) {
       session.plan.nodes, [&](const plan::Node& node) { return view.nodes[node.name].advertises; });
 }
 
+bool listens_more_narrowly_than_member(const plan::Plan& plan) {
+  const auto* member = plan.find(plan.temp_node->copy_from);
+  if (member == nullptr || !plan.temp_node->node.client.is_loopback()) return false;
+  const auto config = config::read_server_config(*member);
+  return config && !plan::Address{config->address(config::Listener::clients).host}.is_loopback();
+}
+
 std::string describe_role(Session& session, bool is_access_only) {
   if (is_access_only) return "accepts no clients; only gives natsctl access to every account";
+  if (listens_more_narrowly_than_member(session.plan))
+    return "accepts only clients on its own host (see temp_node.client), and stores no streams";
   if (are_servers_advertised(session))
     return "accepts clients like any other server, but stores no streams";
   return "accepts clients that are given its address (cluster.no_advertise), but stores no streams";

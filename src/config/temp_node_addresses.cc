@@ -47,14 +47,18 @@ void settle_temp_addresses(plan::Plan& plan) {
   const auto is_in_doubt = [&](const plan::Address& address) {
     return address && !address.is_loopback() && address.host != temp.route.host;
   };
-  if (!is_in_doubt(temp.client) && !is_in_doubt(temp.monitor)) return;
+  const bool is_hidden = temp.client.is_loopback() && !temp.route.is_loopback();
+  if (!is_hidden && !is_in_doubt(temp.client) && !is_in_doubt(temp.monitor)) return;
   const auto config = read_server_config(*member);
   if (!config) return;
 
   const auto settle = [&](plan::Address& address, const plan::Address& bound) {
     if (is_in_doubt(address)) address.host = bound.is_wildcard() ? temp.route.host : bound.host;
   };
-  settle(temp.client, bound_address(config->address(Listener::clients)));
+  const auto clients = bound_address(config->address(Listener::clients));
+  settle(temp.client, clients);
+  // The cluster would advertise a loopback address to the clients on other hosts.
+  if (is_hidden && clients.is_wildcard()) temp.client.host = temp.route.host;
   settle(temp.monitor, bound_monitoring_address(*config));
 }
 

@@ -10,7 +10,7 @@
 namespace config {
 
 // Corrects the addresses that plan::place_temp_node() has taken from the member's, which may belong
-// to a load balancer or a NAT gateway. A listener gets the address that the member binds or, if the
+// to a load balancer, a NAT gateway or the loopback. A listener gets the address that the member binds or, if the
 // member binds all interfaces, that of the routes. Reads the member's config only if its addresses
 // have different hosts, and changes nothing if that fails.
 void settle_temp_addresses(plan::Plan& plan);

@@ -347,6 +347,21 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.check_all_run(new_server());
   }
 
+  TEST_CASE("add-temp-node finishes with the chart's defaults, which advertise no servers") {
+    const Cluster cluster("{}", {"rbac.yml", "rbac-temp-node.yml"});
+    const auto added = cluster.natsctl({"add-temp-node", "--statefulset", "nats"});
+    REQUIRE_MESSAGE(added.exit_code == 0, added.text);
+    CHECK_MESSAGE(added.has("accepts clients that are given its address"), added.text);
+    CHECK(cluster.lab.get("pod", "natsctl-nats-temp")["status"]["phase"].text() == "Running");
+    const auto removed = cluster.natsctl({"remove-temp-node", "--statefulset", "nats"});
+    CHECK_MESSAGE(removed.exit_code == 0, removed.text);
+    CHECK(cluster.replaced_pods() == 0);
+    const auto objects = cluster.lab.kubectl({"get", "pods,services,secrets", "-o", "name"});
+    CHECK_MESSAGE(objects.find("natsctl") == std::string::npos, objects);
+    // natsctl still owns its annotation with the staged image, which cannot conflict with Helm.
+    CHECK(field_owners(cluster.stateful_set())["natsctl"].find("f:spec") == std::string::npos);
+  }
+
   TEST_CASE("a Pod evicted during the run restarts with the new version and counts as upgraded") {
     const Cluster cluster;
     cluster.write_plan();

@@ -39,7 +39,9 @@ class DocumentedCluster {
 
   // Follows the page: a third server joins and leaves again, and the other two are upgraded.
   void follow_page() const {
-    natsctl({"add-temp-node"});
+    // The page's servers accept clients on all interfaces, but their routes use the loopback.
+    const auto added = natsctl({"add-temp-node"});
+    CHECK_MESSAGE(added.find("accepts only clients on its own host") != std::string::npos, added);
     CHECK(count_servers() == 3);
     natsctl({"remove-temp-node"});
     CHECK(count_servers() == 2);
@@ -72,12 +74,13 @@ class DocumentedCluster {
     });
   }
 
-  void natsctl(std::vector<std::string> words) const {
+  std::string natsctl(std::vector<std::string> words) const {
     words.insert(words.begin(), {support::in_build("natsctl"), "--state-dir", dir_ / "state"});
     words.emplace_back("nats://localhost:4222");
     const auto result = base::run_command({words, std::chrono::minutes(8)});
     REQUIRE_MESSAGE(result, (result ? "" : result.error().what));
     REQUIRE_MESSAGE(result->ok(), base::shell_line(words) << "\n" << result->output);
+    return result->output;
   }
 
   const Release from_ = Release::real("2.9");

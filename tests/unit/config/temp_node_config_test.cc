@@ -209,6 +209,17 @@ TEST_SUITE("config: temporary node config") {
     CHECK(temp_config_beside(proxied, "http: 127.0.0.1:8222", "monitor: '10.0.0.1:8444'"));
   }
 
+  TEST_CASE("clients on other hosts can reach the temporary node if they can reach the member") {
+    const auto host_beside = [](const std::string& member) {
+      const auto config =
+          temp_config_beside("client: '127.0.0.1:4222', route: '192.0.2.1:6222'", member);
+      REQUIRE(config);
+      return config->address(config::Listener::clients).host;
+    };
+    CHECK(host_beside("port: 4222") == "192.0.2.1");
+    CHECK(host_beside("listen: 127.0.0.1:4222") == "127.0.0.1");
+  }
+
   TEST_CASE("an old temp_node.binary gets no config with which it would admit anonymous clients") {
     Derivation derive;
     derive.plan.release.version = "2.10.27";
