@@ -49,6 +49,13 @@ groups:
     annotations:
       summary: Check the log of the natsctl controller. Nothing rolls out changes or loads renewed certificates.
 
+  - alert: NatsctlWebhookUnreachable
+    expr: max by (namespace) (natsctl_controller_webhook_unreachable) == 1
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: The API server does not call natsctl's webhook, so node drains evict NATS Pods unprepared.
+
   - alert: NatsctlReconcileErrors
     expr: sum by (namespace) (increase(natsctl_controller_reconcile_errors_total[10m])) > 0
     for: 30m

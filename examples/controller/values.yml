@@ -1,6 +1,6 @@
 # Values for the official NATS chart that let `natsctl controller` manage Pod replacement:
 #
-#   helm upgrade nats nats/nats -f your-values.yaml -f values.yml
+#   helm upgrade nats nats/nats --version CHART_VERSION --reuse-values -f values.yml
 reloader:
   enabled: false                                       # the controller reloads configs and certificates, after checking them
 podTemplate:

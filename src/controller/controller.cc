@@ -10,7 +10,9 @@
 #include "base/without_repeats.h"
 #include "commands/run_controls.h"
 #include "controller/admission.h"
+#include "controller/announcement.h"
 #include "controller/control_loop.h"
+#include "controller/webhook_watch.h"
 #include "output/console.h"
 #include "web/http_server.h"
 
@@ -34,11 +36,28 @@ constexpr auto kShutdownDelay = std::chrono::seconds(3);
 // Serves the metrics, the probes and the webhook.
 class Endpoints {
  public:
-  Endpoints(const ControllerOptions& options, platform::Kubectl& kubectl, Evictions& evictions)
-      : options_(options), kubectl_(kubectl), evictions_(evictions) {}
+  Endpoints(const ControllerOptions& options,
+            platform::Kubectl& kubectl,
+            Evictions& evictions,
+            const std::string& notify_url)
+      : options_(options),
+        kubectl_(kubectl),
+        evictions_(evictions),
+        webhook_watch_(options.webhook_port,
+                       std::bind_front(&platform::Kubectl::try_patch, &kubectl, "statefulset"),
+                       std::bind_front(announce_event, std::ref(kubectl), notify_url)) {}
+
+  // Returns when `stop` is requested, or at once if there is no webhook.
+  void watch_webhook(const std::stop_token& stop) {
+    if (options_.listen.empty() || options_.certificate.empty()) return;
+    const base::WaitScope scope({.stop = stop});
+    while (base::current_clock().wait(WebhookWatch::kInterval, stop))
+      webhook_watch_.poll(*view());
+  }
 
   // Starts the servers at the first call, and the webhook again whenever its certificate is renewed.
   base::Result<void> serve(View next) {
+    next.is_webhook_unreachable = webhook_watch_.is_unreachable();
     std::unique_lock lock(mutex_);
     view_ = std::make_shared<const View>(std::move(next));
     lock.unlock();
@@ -127,6 +146,7 @@ class Endpoints {
   const ControllerOptions& options_;
   platform::Kubectl& kubectl_;
   Evictions& evictions_;
+  WebhookWatch webhook_watch_;
   mutable std::mutex mutex_;  // protects view_
   std::shared_ptr<const View> view_;
   std::string certificate_;
@@ -196,13 +216,14 @@ int run_controller(const commands::Settings& settings, const ControllerOptions& 
                                    kubectl.scope(),
                                    platform::kControllerLabel));
 
-  Endpoints endpoints(options, kubectl, evictions);
+  Endpoints endpoints(options, kubectl, evictions, *url);
   const View view{*std::move(first)};
   if (const auto served = endpoints.serve(view); !served)
     return output::fail(served.error(), run::kUsageError);
 
   LeaderElection election(kubectl, options.lease, identity);
   {
+    const base::Thread watch([&](const std::stop_token& stop) { endpoints.watch_webhook(stop); });
     // Its run must have ended before another replica takes over.
     Reconciler reconciler(
         kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url});

@@ -60,6 +60,11 @@ std::string to_metrics(const View& view) {
          Metric("leader", "gauge", "1 on the replica that runs rollouts and drains.")
              .add(view.is_leader ? 1 : 0)
              .text() +
+         Metric("webhook_unreachable",
+                "gauge",
+                "1 on the leader while the API server does not call the webhook.")
+             .add(view.is_webhook_unreachable ? 1 : 0)
+             .text() +
          Metric("reconcile_errors_total",
                 "counter",
                 "Passes that could not read or write a StatefulSet.")

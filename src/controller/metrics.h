@@ -17,6 +17,7 @@ struct View {
   int failed_passes = 0;
   base::WallTime last_success = base::wall_now();
   base::Time time = base::current_clock().now();  // at which `workloads` were read
+  bool is_webhook_unreachable = false;            // see WebhookWatch
 };
 
 // Returns the metrics in the Prometheus text format. No I/O.

@@ -6,11 +6,9 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "controller/announcement.h"
 #include "controller/earlier_status.h"
 #include "findings/acceptances.h"
-#include "net/download.h"
-#include "output/console.h"
-#include "output/notification.h"
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/template_sources.h"
 #include "playbook/maintenance.h"
@@ -38,15 +36,8 @@ constexpr auto kStandbyInterval = std::chrono::minutes(2);
 constexpr auto kActiveInterval = std::chrono::seconds(3);
 constexpr auto kMaxPendingTime = std::chrono::minutes(2);  // an autoscaler adds a node within that
 constexpr auto kTimeToCure = std::chrono::minutes(4);      // for a run to replace a crashing Pod
-constexpr auto kNotifyTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxCauseBytes = 600;  // an Event message is limited to 1,024 bytes
 constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
-
-void log_line(const std::string& stateful_set, const std::string& text) {
-  const auto now = std::chrono::floor<std::chrono::seconds>(base::wall_now());
-  output::print_line(
-      fmt::format("{} {}: {}", base::format_time(now), stateful_set, base::printable_line(text)));
-}
 
 void set_state(Workload& workload, State state, std::string reason) {
   workload.status.state = state;
@@ -624,22 +615,7 @@ void Reconciler::announce(const Workload& workload,
                           const std::string& event,
                           const std::string& text,
                           bool is_warning) {
-  const auto& set = workload.set;
-  log_line(set.name, event + ". " + text);
-  platform::add_event(kubectl_, set, {event, text, is_warning});
-
-  if (settings_.notify_url.empty()) return;
-  const auto name_space = set.object["metadata"]["namespace"].text();
-  const auto json = Json::object(
-      {{"text", output::for_chat(fmt::format("{}/{}: {}. {}", name_space, set.name, event, text))},
-       {"event", event},
-       {"namespace", name_space},
-       {"statefulset", set.name}});
-  const auto posted = net::post_json(settings_.notify_url, json.dump(), kNotifyTimeout);
-  if (!posted || *posted / 100 != 2)
-    log_line(set.name,
-             "the notification was not delivered: " +
-                 (posted ? fmt::format("HTTP status {}", *posted) : posted.error().what));
+  announce_event(kubectl_, settings_.notify_url, workload.set, {event, text, is_warning});
 }
 
 }  // namespace controller

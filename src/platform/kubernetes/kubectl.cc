@@ -30,6 +30,7 @@ constexpr base::nanoseconds kRetryInterval = std::chrono::seconds(1);
 constexpr base::nanoseconds kAuthorizationStartTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kApiResponseTimeout = std::chrono::seconds(15);
 constexpr const char* kJsonType = "application/json";
+constexpr const char* kMergePatchType = "application/merge-patch+json";
 
 enum HttpStatus {
   unauthorized = 401,
@@ -248,11 +249,18 @@ Result<Json> Kubectl::patch(const std::string& kind,
                             const Json& change,
                             Merge merge) {
   const auto path = TRY(path_of(kind, name));
-  return send_json(json_request("PATCH",
-                                with_field_manager(path),
-                                change,
-                                merge == Merge::strategic ? "application/strategic-merge-patch+json"
-                                                          : "application/merge-patch+json"));
+  return send_json(json_request(
+      "PATCH",
+      with_field_manager(path),
+      change,
+      merge == Merge::strategic ? "application/strategic-merge-patch+json" : kMergePatchType));
+}
+
+Result<Json> Kubectl::try_patch(const std::string& kind,
+                                const std::string& name,
+                                const Json& change) {
+  const auto path = with_field_manager(TRY(path_of(kind, name))) + "&dryRun=All";
+  return send_json(json_request("PATCH", path, change, kMergePatchType));
 }
 
 Result<void> Kubectl::remove_if(const Json& object,

@@ -89,6 +89,10 @@ class Kubectl {
                                  const std::string& name,
                                  const base::Json& change,
                                  Merge merge = Merge::plain);
+  // Returns the object as a JSON merge patch would leave it, using a server-side dry run.
+  base::Result<base::Json> try_patch(const std::string& kind,
+                                     const std::string& name,
+                                     const base::Json& change);
   // Deletes exactly the given object, never a newer one with the same name. `grace` defaults to the
   // object's own grace period. Idempotent.
   base::Result<void> remove(const base::Json& object,

@@ -240,6 +240,25 @@ class Served : public kubernetes::HelmRelease {
     return std::chrono::duration<double>(pause).count();
   }
 
+  void install_controller(const std::string& eviction_timeout) {
+    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn=restricted"});
+    const auto installed = lab.exec(
+        {"helm",
+         "install",
+         "natsctl",
+         support::in_project("packaging/chart"),
+         "--wait",
+         "--timeout=2m",
+         "--set=serviceAccount.name=natsctl-controller",
+         "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
+         eviction_timeout == "10m" ? "--set=statefulSets=null"
+                                   : "--set=statefulSets={nats},webhook.port=10250",
+         "--set=image.repository=localhost/natsctl,webhook.evictionTimeout=" + eviction_timeout});
+    REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
+    CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
+    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn-"});
+  }
+
  private:
   struct Stream {
     Stream(Words servers, std::string its_name, int count)
@@ -296,25 +315,6 @@ class Served : public kubernetes::HelmRelease {
                 {"nats-server=" + setup.from.binary.string(), "logs", "cat=/bin/busybox"});
     }
     if (setup.has_three_nodes) lab.add_two_nodes();
-  }
-
-  void install_controller(const std::string& eviction_timeout) {
-    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn=restricted"});
-    const auto installed = lab.exec(
-        {"helm",
-         "install",
-         "natsctl",
-         support::in_project("packaging/chart"),
-         "--wait",
-         "--timeout=2m",
-         "--set=serviceAccount.name=natsctl-controller",
-         "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
-         eviction_timeout == "10m" ? "--set=statefulSets=null"
-                                   : "--set=statefulSets={nats},webhook.port=10250",
-         "--set=image.repository=localhost/natsctl,webhook.evictionTimeout=" + eviction_timeout});
-    REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
-    CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
-    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn-"});
   }
 
   std::list<Stream> streams_;
@@ -685,6 +685,48 @@ TEST_SUITE("kubernetes: controller") {
     });
     CHECK(served.uids() == before);
     served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("the controller's guide can be followed after the guide for upgrades") {
+    Served served({.from = support::new_server(), .eviction_timeout = ""});
+    const auto to = support::Release::real("newest");
+    const auto require_success = [](const CommandOutput& result) {
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    };
+    served.lab.kubectl({"delete", "rolebinding", "edit"});
+    served.allow("rbac.yml");
+    served.allow("rbac-temp-node.yml");
+    require_success(served.natsctl(served.upgrade_command()));
+    const auto upgraded = served.uids();
+    require_success(served.helm_upgrade_to(to));
+    auto values =
+        *base::Json::parse(served.lab.exec({"helm", "get", "values", "nats", "-o=json"}).text);
+    for (const std::string strategy :
+         {R"({"rollingUpdate":{"partition":0}})", R"({"type":"OnDelete"})"}) {
+      values.set("statefulSet",
+                 *base::Json::parse(R"({"merge":{"spec":{"updateStrategy":)" + strategy + "}}}"));
+      require_success(served.helm({"upgrade"}, values.dump()));
+    }
+    require_success(served.natsctl({"restart", "--outdated", "--statefulset", "nats", "--yes"}));
+    CHECK(served.uids() == upgraded);
+
+    served.install_controller("10m");
+    served.change(example_values());
+    const auto joined = served.uids();
+    served.change("container: { env: { GOMEMLIMIT: 1GiB } }");
+    CHECK(count_replaced(joined, served) == 3);
+    CHECK(served.images() == Words(3, kubernetes::image_of(to)));
+    CHECK_FALSE(served.has_event("WebhookUnreachable"));
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a webhook that the API server cannot reach is reported") {
+    Served served;
+    served.lab.kubectl({"patch", "service", "natsctl", "-p", R"({"spec":{"selector":{"a":"b"}}})"});
+    Served::until("the warning is posted",
+                  [&] { return served.has_notified("WebhookUnreachable"); });
+    CHECK(served.has_event("WebhookUnreachable"));
+    CHECK(served.stateful_set()["spec"]["updateStrategy"].dump() == R"({"type":"OnDelete"})");
   }
 
   TEST_CASE("a NetworkPolicy that blocks the temporary Pod is named, and the example admits it") {

@@ -87,6 +87,8 @@ TEST_SUITE("controller: metrics") {
     CHECK(fires("NatsCertificateExpiring", [](View& view, int) {
       view.workloads.front().history.servers["nats-0"].expiry = base::WallTime(48h);
     }));
+    CHECK(fires("NatsctlWebhookUnreachable",
+                [](View& view, int) { view.is_webhook_unreachable = true; }));
     CHECK(fires("NatsctlNotReconciling", [](View& view, int) { view.last_success = {}; }));
     CHECK(fires("NatsctlNotReconciling", [](View& view, int) { view.is_leader = false; }));
     CHECK(fires("NatsctlReconcileErrors",
