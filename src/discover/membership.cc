@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "discover/server_address.h"
 #include "nats/url.h"
+#include "plan/temp_node.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -116,7 +117,12 @@ std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& 
   std::vector<nats::RoutePeer> missing;
   for (const auto& server : servers) {
     for (const auto& peer : route_peers(server)) {
-      if (known.insert(peer.remote_id).second) missing.push_back(peer);
+      if (!known.insert(peer.remote_id).second) continue;
+      missing.push_back(peer);
+      // Before 2.10, a route does not tell the name of its server.
+      const auto& find_temp = server.installation.find_temp_pod_address;
+      if (!peer.remote_name && find_temp && !peer.ip.empty() && find_temp() == peer.ip)
+        missing.back().remote_name = plan::kTempNodeName;
     }
   }
   return missing;

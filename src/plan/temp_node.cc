@@ -40,7 +40,7 @@ void place_pod(Node& temp, const Node& model) {
   const auto& pod = model.executor.pod;
   temp.executor = model.executor;
   temp.executor.copy_from = pod;
-  temp.executor.pod = "natsctl-" + pod.substr(0, pod.rfind('-')) + "-temp";
+  temp.executor.pod = temp_pod_name(pod.substr(0, pod.rfind('-')));
   temp.executor.dir = kTemporaryPodDirectory;
   const auto& own = model.route.host;
   const auto domain =
@@ -52,6 +52,10 @@ void place_pod(Node& temp, const Node& model) {
 }
 
 }  // namespace
+
+std::string temp_pod_name(const std::string& stateful_set) {
+  return "natsctl-" + stateful_set + "-temp";
+}
 
 bool place_temp_node(Plan& plan) {
   const auto named = plan.temp_node ? plan.temp_node->copy_from : "";

@@ -9,6 +9,8 @@ namespace plan {
 inline constexpr const char* kTempNodeName = "temp";                   // default name
 inline constexpr const char* kTemporaryPodDirectory = "/etc/natsctl";  // default directory
 
+std::string temp_pod_name(const std::string& stateful_set);  // the default
+
 // Assigns the temporary node a name, executor and addresses so that it runs alongside its
 // `copy_from` server, either as a process on the same host or as a Pod in the same namespace. A
 // name or monitoring address set in the plan is kept. Returns false and changes nothing if the

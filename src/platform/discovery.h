@@ -62,6 +62,8 @@ struct Installation {
   // Returns the version of `pending_image`. Runs the image once if the tag does not contain the
   // version.
   std::function<base::Result<std::string>()> find_pending_version = {};
+  // Returns the IP address of the temporary Pod beside this Pod, or an empty string. Unset for others.
+  std::function<std::string()> find_temp_pod_address = {};
   std::string gateway = {};  // the host's address in the container's network
   // True if the container and local processes can connect to each other. False if the container
   // runtime is rootless or runs in a virtual machine.

@@ -5,9 +5,11 @@
 #include "base/first_few.h"
 #include "net/reachability.h"
 #include "plan/image_reference.h"
+#include "plan/temp_node.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod.h"
+#include "platform/kubernetes/temporary_pod.h"
 #include "platform/kubernetes/trial_run.h"
 #include "platform/version_line.h"
 
@@ -60,6 +62,14 @@ Result<std::string> version_in_template(const StatefulSet& set, const plan::Exec
                   tried ? first_line_of(*tried) + "; fix the template" : tried.error().what));
 }
 
+std::string fetch_temp_pod_address(const std::string& stateful_set,
+                                   const plan::ExecutorSpec& spec) {
+  const auto name = plan::temp_pod_name(stateful_set);
+  const auto pod = Kubectl(spec).get("pod", name);
+  const bool is_temporary = pod && (*pod)["metadata"]["labels"][kTemporaryLabel].text() == name;
+  return is_temporary ? (*pod)["status"]["podIP"].text() : "";
+}
+
 // Uses the Pod's name in the headless service, which is stable, unlike its address.
 Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpec spec) {
   spec.pod = pod.name;
@@ -83,16 +93,18 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
   const auto& next = container_in(set.object["spec"]["template"]["spec"], spec.container);
   const bool is_pending = set.strategy == kOnDelete && set.image != pod.image;
   return {.name = "Pod " + pod.name,
-          .installation = {.executor = spec,
-                           .command = server_command(pod, next),
-                           .working_directory = next["workingDir"].text("/"),
-                           .host = host,
-                           .address = host,
-                           .image = pod.image,
-                           .pending_image = is_pending ? set.image : "",
-                           .find_pending_version =
-                               [set, spec] { return version_in_template(set, spec); },
-                           .is_down = !pod.running || pod.terminating},
+          .installation = {
+              .executor = spec,
+              .command = server_command(pod, next),
+              .working_directory = next["workingDir"].text("/"),
+              .host = host,
+              .address = host,
+              .image = pod.image,
+              .pending_image = is_pending ? set.image : "",
+              .find_pending_version = [set, spec] { return version_in_template(set, spec); },
+              .find_temp_pod_address = [name = set.name,
+                                        spec] { return fetch_temp_pod_address(name, spec); },
+              .is_down = !pod.running || pod.terminating},
           .listens = pod.running ? listens : std::vector<plan::Address>()};
 }
 
