@@ -194,8 +194,7 @@ await() {{
 field() {{ get "$1" 2>/dev/null | jq -r "${{@:3}}" ".data // . | $2"; }}
 is() {{ [ "$(field "$@")" = true ]; }}
 runs() {{ is varz ".version == \"$1\""; }}
-{restored}identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}
-replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
+{restored}identify() {{ ID=$(field varz .server_id); [ -n "$ID" ]; }}; replaced() {{ is varz '.server_id != $id' --arg id "$ID"; }}
 healthy() {{ {check}; }}
 only_warnings() {{ local w={warning}; echo "$OUTPUT"; grep -qE "$w" <<<"$OUTPUT" && ! grep -qvE "$w|^$|^nats-server: v[0-9]" <<<"$OUTPUT"; }}
 {functions}```
