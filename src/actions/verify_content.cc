@@ -13,7 +13,7 @@
 
 #include <algorithm>
 #include <atomic>
-#include <sstream>
+#include <fstream>
 
 #include <fmt/core.h>
 
@@ -34,7 +34,8 @@ std::string format_content(const ReplicaContent& content) {
 }
 
 Result<ReplicaContent> load_content(const base::fs::path& file) {
-  std::istringstream lines(TRY(base::read_file(file)));
+  std::ifstream lines(file);  // grows with the stream, so the limit of read_file() must not apply
+  if (!lines) return Error(ErrorCode::io, file.string() + ": " + base::reason_of(errno));
   ReplicaContent content{.where = "before the upgrade"};
   const bool has_start = static_cast<bool>(lines >> content.last_sequence);
   for (ReplicaContent::Message message; lines >> message.sequence >> message.digest;)

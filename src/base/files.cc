@@ -3,6 +3,7 @@
 
 #include "base/descriptor.h"
 #include "base/text.h"
+#include "base/text_file.h"
 
 #include <cerrno>
 #include <csignal>
@@ -90,18 +91,26 @@ Result<void> write_temp_file(const fs::path& temp_file, std::string_view text, F
 }  // namespace
 
 Result<std::string> read_file(const fs::path& file) {
+  return read_file_up_to(file, limits::kAnyFile);
+}
+
+Result<std::string> read_file_up_to(const fs::path& file, const limits::Limit& limit) {
   const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!in) return file_error(file, "open file");
   TRY(check_file_type(*in, file));
   std::string text;
-  if (struct stat status{}; ::fstat(*in, &status) == 0)
+  if (struct stat status{}; ::fstat(*in, &status) == 0 && S_ISREG(status.st_mode)) {
+    if (std::cmp_greater(status.st_size, limit.value)) return oversized_file_error(file, limit);
     text.reserve(static_cast<std::size_t>(status.st_size));
+  }
   std::string buffer(64 * 1024, '\0');
   while (true) {
     const auto bytes_read = ::read(*in, buffer.data(), buffer.size());
     if (bytes_read < 0 && errno == EINTR) continue;
     if (bytes_read < 0) return file_error(file, "read file");
     if (bytes_read == 0) return text;
+    if (text.size() + static_cast<std::size_t>(bytes_read) > limit.value)
+      return oversized_file_error(file, limit);
     text.append(buffer, 0, static_cast<std::size_t>(bytes_read));
   }
 }

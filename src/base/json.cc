@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/json.h"
 
+#include "base/json_file.h"
+#include "base/text.h"
+#include "base/text_file.h"
+
 #include <algorithm>
 #include <cmath>
 
@@ -41,6 +45,18 @@ Json from_boost(const boost::json::value& value) {
     }
   }
   return {};
+}
+
+// `describe` words an error, given its offset and its cause.
+template <class Describe>
+Result<Json> parse_json(std::string_view text, Describe describe) {
+  boost::json::error_code failure;
+  boost::json::monotonic_resource memory;
+  boost::json::parser parser;
+  parser.reset(&memory);
+  const auto parsed_bytes = parser.write({text.data(), text.size()}, failure);
+  if (failure) return Error(ErrorCode::invalid, describe(parsed_bytes, failure.message()));
+  return from_boost(parser.release());
 }
 
 void write_quoted_string(std::string& out, std::string_view text) {
@@ -163,15 +179,24 @@ Json Json::object(std::initializer_list<Field> fields) {
 }
 
 Result<Json> Json::parse(std::string_view text) {
-  boost::json::error_code failure;
-  boost::json::monotonic_resource memory;
-  boost::json::parser parser;
-  parser.reset(&memory);
-  const auto parsed_bytes = parser.write({text.data(), text.size()}, failure);
-  if (failure)
-    return Error(ErrorCode::invalid,
-                 fmt::format("invalid JSON at byte {}: {}", parsed_bytes, failure.message()));
-  return from_boost(parser.release());
+  return parse_json(text, [](std::size_t offset, const std::string& cause) {
+    return fmt::format("invalid JSON at byte {}: {}", offset, cause);
+  });
+}
+
+Result<Json> read_json_file(const std::filesystem::path& file, const limits::Limit& limit) {
+  const auto text = TRY(read_text_file(file, limit));
+  if (trim(text).empty()) return Error(ErrorCode::invalid, file.string() + ": the file is empty");
+  auto json = parse_json(text, [&](std::size_t offset, const std::string& cause) {
+    return fmt::format(
+        "{}:{}: invalid JSON: {}; JSON has no comments, no Markdown, and no comma after the last "
+        "entry",
+        file.string(),
+        std::ranges::count(std::string_view(text).substr(0, offset), '\n') + 1,
+        cause);
+  });
+  if (!json || json->is_object()) return json;
+  return Error(ErrorCode::invalid, file.string() + ": expected a JSON object, which starts with {");
 }
 
 bool Json::is_number() const {

@@ -24,6 +24,7 @@
 #include <boost/type_traits.hpp>
 // Boost.Process 1.81 needs the two headers above, but does not include them.
 #include "base/injected.h"
+#include "base/limits.h"
 
 #include <boost/process/v2/environment.hpp>
 #include <boost/process/v2/process.hpp>
@@ -43,7 +44,7 @@ namespace bp = boost::process::v2;
 using boost::system::error_code;
 using Strings = std::vector<std::string>;
 
-constexpr std::size_t kMaxOutput = 1024 * 1024;  // more than any expected output
+constexpr std::size_t kMaxOutput = limits::kCommandOutput.value;
 
 Error errno_error(const std::string& what) {
   return {ErrorCode::io, what + ": " + std::generic_category().message(errno)};

@@ -56,9 +56,15 @@ std::string join(const std::vector<std::string>& pieces, std::string_view separa
 }
 
 std::string replace_all(std::string text, std::string_view from, std::string_view to) {
-  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
-  return text;
+  std::string result;
+  std::size_t start = 0;
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, start)) {
+    result.append(text, start, at - start).append(to);
+    start = at + from.size();
+  }
+  if (start == 0) return text;
+  result.append(text, start);
+  return result;
 }
 
 std::string lower(std::string_view text) {

@@ -2,8 +2,8 @@
 #include "cli/sudo_password.h"
 
 #include "base/descriptor.h"
-#include "base/files.h"
 #include "base/printable.h"
+#include "base/text_file.h"
 #include "base/wait.h"
 #include "output/console.h"
 #include "platform/sudo.h"
@@ -64,7 +64,10 @@ base::Result<std::string> ask_without_echo(const std::string& prompt,
 
 void provide_sudo_password(const std::filesystem::path& file) {
   const auto read = [file](const std::string& /*host*/) -> base::Result<std::string> {
-    return without_line_end(TRY(base::read_file(file)));
+    auto password = without_line_end(TRY(base::read_text_file(file, base::limits::kCredentials)));
+    if (!password.empty()) return password;
+    return base::Error(base::ErrorCode::invalid,
+                       file.string() + ": the first line is empty; put the sudo password there");
   };
   const auto ask = [context = base::wait_context(),
                     is_first = true](const std::string& host) mutable {

@@ -145,6 +145,16 @@ Problems list_problems(const Session& session,
                        const cluster::Inspections& inspections) {
   auto problems =
       cluster::find_problems(session.plan, snapshot, shown_servers(session, snapshot), inspections);
+  // A server whose streams are unknown must not pass for healthy (I17).
+  for (const auto& [name, sample] : snapshot.nodes) {
+    if (!cluster::has_jetstream(sample) || sample.jetstream || sample.error.empty() ||
+        std::ranges::count(problems, name, &cluster::Diagnosis::node) > 0)
+      continue;
+    problems.push_back({name,
+                        cluster::Health::unhealthy,
+                        name + " does not list its streams: " + sample.error,
+                        "Check its /jsz endpoint, and any proxy in front of it."});
+  }
   for (const auto& finding : to_findings(session.missing)) {
     const auto problem = std::ranges::find(problems, finding.subject, &cluster::Diagnosis::node);
     if (problem == problems.end()) continue;

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/redact.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "config/config_editor.h"
 #include "config/draft.h"
 #include "config/server_args.h"
@@ -90,7 +91,7 @@ std::string extract_jwt(const std::string& text) {
 }
 
 base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path) {
-  constexpr std::size_t kMaxFiles = 1000;
+  namespace limits = base::limits;
   const auto mistake = [](std::string what) {
     return base::Error(base::ErrorCode::invalid, std::move(what));
   };
@@ -102,20 +103,25 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
   const auto config = node.config.lexically_normal();
   std::error_code failure;
   if (!plan::fs::is_directory(from, failure))
-    return SuppliedFiles{{config, {.text = TRY(base::read_file(from))}}};
+    return SuppliedFiles{{config, {.text = TRY(base::read_file_up_to(from, limits::kConfigText))}}};
 
   SuppliedFiles files;
+  std::size_t bytes = 0;
   plan::fs::recursive_directory_iterator entry(from, failure);
   for (; !failure && entry != end(entry); entry.increment(failure)) {
     if (entry->path().filename().string().starts_with('.')) {
       entry.disable_recursion_pending();
     } else if (entry->is_regular_file(failure)) {
       const auto name = entry->path().lexically_relative(from);
-      files[config.parent_path() / destination_of(name)] = {TRY(base::read_file(entry->path())),
-                                                            name};
+      auto text = TRY(base::read_file_up_to(entry->path(), limits::kConfigText));
+      bytes += text.size();
+      files[config.parent_path() / destination_of(name)] = {std::move(text), name};
     }
-    if (files.size() > kMaxFiles)
-      return mistake(from.string() + " contains too many files to be a config directory");
+    if (files.size() > limits::kConfigFiles.value)
+      return mistake(from.string() + " contains too many files, past " +
+                     limits::kConfigFiles.text());
+    if (bytes > limits::kConfigText.value)
+      return base::oversized_file_error(from, limits::kConfigText);
   }
   if (failure) return mistake(from.string() + ": " + failure.message());
   if (files.empty()) return mistake(from.string() + " contains no files");

@@ -3,24 +3,90 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/limits.h"
+#include "base/text_file.h"
 #include "nats/config_lexer.h"
 
+#include <algorithm>
 #include <cstdlib>
+#include <map>
 
 namespace nats {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kMaxIncludeDepth = 32;   // prevents a stack overflow by recursive includes
-constexpr int kMaxNestingDepth = 200;  // prevents a stack overflow by nested brackets
+namespace limits = base::limits;
+
+// How much the parser has produced. Includes and variables can double that with each line.
+struct Expansion {
+  std::size_t values = 0;
+  std::size_t bytes = 0;
+  std::size_t includes = 0;
+  std::size_t depth = 0;                    // the greatest so far
+  std::optional<base::Error> refusal = {};  // reported without the chain of includes
+
+  // Counts a copy of `value` at the nesting level `level`.
+  void add_copy(const ConfigValue& value, std::size_t level) {
+    ++values;
+    bytes += value.as_text().size();
+    depth = std::max(depth, level);
+    for (const auto& item : value.items())
+      add_copy(item, level + 1);
+    for (const auto& field : value.fields()) {
+      bytes += field.key.size();
+      add_copy(field.value, level + 1);
+    }
+  }
+
+  base::Result<void> check(const ConfigLexer& at) {
+    for (const auto& [amount, limit] : {std::pair(values, &limits::kConfigValues),
+                                        std::pair(bytes, &limits::kConfigText),
+                                        std::pair(includes, &limits::kIncludes),
+                                        std::pair(depth, &limits::kConfigDepth)}) {
+      if (amount > limit->value) return refuse(at, *limit);
+    }
+    return {};
+  }
+
+  base::Error refuse(const ConfigLexer& at, const limits::Limit& limit) {
+    return refusal.emplace(base::ErrorCode::invalid,
+                           at.place().text() + ": the config exceeds " + limit.text());
+  }
+};
+
+// A map that is being parsed. ConfigValue::set() would search all its keys for each new one.
+class OpenMap {
+ public:
+  ConfigField* find(const std::string& key) {
+    const auto at = index_.find(key);
+    return at == index_.end() ? nullptr : &map_.fields()[at->second];
+  }
+
+  void set(ConfigField field) {
+    if (auto* known = find(field.key)) {
+      *known = std::move(field);
+      return;
+    }
+    index_.emplace(field.key, map_.fields().size());
+    map_.fields().push_back(std::move(field));
+  }
+
+  ConfigValue take() { return std::move(map_); }
+
+ private:
+  ConfigValue map_ = ConfigValue::map();
+  std::map<std::string, std::size_t> index_;
+};
 
 class Parser {
  public:
   struct ParseContext {
     const Environment& environment;
     const ReadText& read_text;
-    int includes = 0;  // current include depth
+    Expansion& expansion;
+    std::size_t includes = 0;  // current include depth
+    std::size_t nesting = 0;   // current depth of brackets, also counting the including files
     // environment variables being resolved, to detect cycles
     std::vector<std::string> variables = {};
   };
@@ -31,12 +97,12 @@ class Parser {
         context_(std::move(context)) {}
 
   base::Result<ConfigValue> read() {
-    ConfigValue top = ConfigValue::map();
+    OpenMap top;
     maps_.push_back(&top);
     for (;;) {
       lexer_.skip_space_and_comments();
       const int c = lexer_.peek();
-      if (c == ConfigLexer::kEnd) return top;
+      if (c == ConfigLexer::kEnd) return top.take();
       // Ignore the outer braces of a JSON file.
       if (c == '{' || (c == '}' && braces_ > 0)) {
         braces_ += c == '{' ? 1 : -1;
@@ -49,7 +115,7 @@ class Parser {
   }
 
  private:
-  base::Result<void> field(ConfigValue& map, ConfigLexer::In where) {
+  base::Result<void> field(OpenMap& map, ConfigLexer::In where) {
     if (lexer_.peek() == '=' || lexer_.peek() == ':') {
       const int c = lexer_.peek();
       return lexer_.error("Unexpected key separator '" + printable(c) + "'" +
@@ -88,12 +154,15 @@ class Parser {
     const ConfigLexer::Key last = std::move(keys_.back());
     keys_.pop_back();
     read.set_place(last.place);
-    map.set(last.text, std::move(read));
+    map.set({last.text, std::move(read)});
     return {};
   }
 
   base::Result<ConfigValue> value() {
-    if (++nesting_ > kMaxNestingDepth) return lexer_.error("Nested too deeply.");
+    auto& expansion = context_.expansion;
+    ++expansion.values;
+    expansion.depth = std::max(expansion.depth, ++context_.nesting);
+    TRY(expansion.check(lexer_));
     ConfigPlace place = lexer_.place();
     const int first = lexer_.peek();
     ConfigValue out;
@@ -114,12 +183,12 @@ class Parser {
       ++place.column;
     }
     out.set_place(place);
-    --nesting_;
+    --context_.nesting;
     return out;
   }
 
   base::Result<ConfigValue> map() {
-    ConfigValue out = ConfigValue::map();
+    OpenMap out;
     maps_.push_back(&out);
     lexer_.next();
     for (;;) {
@@ -134,7 +203,7 @@ class Parser {
       }
       lexer_.next();
       maps_.pop_back();
-      return out;
+      return out.take();
     }
   }
 
@@ -194,7 +263,7 @@ class Parser {
                         printable(c) + "' instead.");
   }
 
-  base::Result<void> include(ConfigValue& into) {
+  base::Result<void> include(OpenMap& into) {
     const std::string name = TRY(lexer_.include_path());
     // Like Go's filepath.Join, this removes ".." without following symlinks.
     const fs::path path = (directory_ / fs::path(name).relative_path()).lexically_normal();
@@ -203,29 +272,35 @@ class Parser {
                          "error parsing include file '" + name + "', " + reason);
     };
 
-    if (context_.includes >= kMaxIncludeDepth) return wrap("included too deeply");
+    auto& expansion = context_.expansion;
+    if (context_.includes >= limits::kIncludeDepth.value)
+      return expansion.refuse(lexer_, limits::kIncludeDepth);
     const auto text = context_.read_text(path);
     if (!text && text.error().code != base::ErrorCode::not_found) return wrap(text.error().what);
     if (!text) return wrap("open " + path.string() + ": no such file or directory");
 
-    auto included =
-        Parser(*text, path, {context_.environment, context_.read_text, context_.includes + 1})
-            .read();
+    ++expansion.includes;
+    expansion.bytes += text->size();
+    TRY(expansion.check(lexer_));
+
+    auto nested = context_;
+    ++nested.includes;
+    auto included = Parser(*text, path, std::move(nested)).read();
     if (!included) return wrap(included.error().what);
-    for (ConfigField& field : included->fields()) {
-      into.set(field.key, std::move(field.value)).used_as_variable = field.used_as_variable;
-    }
+    for (ConfigField& field : included->fields())
+      into.set(std::move(field));
     return {};
   }
 
   base::Result<ConfigValue> variable(const std::string& name, int line) {
     if (name.starts_with("2a$")) return ConfigValue::text("$" + name);  // a bcrypt hash
     for (auto map = maps_.rbegin(); map != maps_.rend(); ++map) {
-      for (ConfigField& field : (*map)->fields()) {
-        if (field.key != name) continue;
-        field.used_as_variable = true;
-        return field.value;
-      }
+      auto* field = (*map)->find(name);
+      if (field == nullptr) continue;
+      field->used_as_variable = true;
+      context_.expansion.add_copy(field->value, context_.nesting);
+      TRY(context_.expansion.check(lexer_));
+      return field->value;
     }
 
     const std::string what =
@@ -235,8 +310,8 @@ class Parser {
       return base::Error(base::ErrorCode::invalid, "variable reference cycle for '" + name + "'");
     }
     if (const auto found = context_.environment(name)) {
-      ParseContext nested{
-          context_.environment, context_.read_text, context_.includes, pending_variables};
+      context_.expansion.bytes += found->size();
+      auto nested = context_;
       nested.variables.push_back(name);
       const std::string assignment = name + "=" + *found;
       auto parsed = Parser(assignment, {}, std::move(nested)).read();
@@ -249,10 +324,9 @@ class Parser {
   ConfigLexer lexer_;
   fs::path directory_;
   ParseContext context_;
-  std::vector<ConfigValue*> maps_;      // from the outermost to the current one
+  std::vector<OpenMap*> maps_;          // from the outermost to the current one
   std::vector<ConfigLexer::Key> keys_;  // keys of the values being parsed, and keys without a value
-  int nesting_ = 0;
-  int braces_ = 0;  // depth of ignored outer braces
+  int braces_ = 0;                      // depth of ignored outer braces
 };
 
 }  // namespace
@@ -269,13 +343,32 @@ base::Result<ConfigValue> parse_config(std::string_view text,
                                        const fs::path& file,
                                        const Environment& environment,
                                        const ReadText& read) {
-  std::set<std::string> files{file.string()};
-  const ReadText read_include = [&](const fs::path& included) {
-    files.insert(included.string());
-    return read(included);
+  if (text.size() > limits::kConfigText.value)
+    return base::oversized_file_error(file, limits::kConfigText);
+
+  // A file may be on a remote host, so it is read once even if it is included often.
+  std::map<fs::path, base::Result<std::string>> included;
+  const ReadText read_once = [&](const fs::path& path) {
+    if (!included.contains(path)) {
+      auto content = read(path);
+      if (content && content->size() > limits::kConfigText.value)
+        content = base::oversized_file_error(path, limits::kConfigText);
+      included.emplace(path, std::move(content));
+    }
+    return included.at(path);
   };
-  auto config = TRY(Parser(text, file, {environment, read_include}).read());
-  config.set_files(std::move(files));
+  Expansion expansion{.bytes = text.size()};
+  auto config = Parser(text, file, {environment, read_once, expansion}).read();
+  if (expansion.refusal) {
+    const bool names_file = expansion.refusal->what.starts_with(file.string() + ":");
+    return names_file ? *expansion.refusal : std::move(*expansion.refusal).in(file.string());
+  }
+  if (!config) return config;
+
+  std::set<std::string> files{file.string()};
+  for (const auto& [path, content] : included)
+    files.insert(path.string());
+  config->set_files(std::move(files));
   return config;
 }
 
@@ -285,7 +378,7 @@ base::Result<ConfigValue> read_config(const fs::path& file, const Environment& e
     return base::Error(base::ErrorCode::not_found,
                        "open " + file.string() + ": no such file or directory");
   }
-  const std::string text = TRY(base::read_file(file));
+  const std::string text = TRY(base::read_file_up_to(file, limits::kConfigText));
   return parse_config(text, file, environment);
 }
 

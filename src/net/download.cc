@@ -2,6 +2,7 @@
 #include "net/download.h"
 
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/redact.h"
@@ -12,6 +13,7 @@
 #include "net/socks.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <future>
 #include <string_view>
@@ -32,7 +34,7 @@ using base::Result;
 constexpr std::string_view kHttps = "https://";
 constexpr std::chrono::seconds kConnectTimeout(10);
 constexpr std::chrono::seconds kMaxSilence(30);
-constexpr std::chrono::minutes kMaxDuration(15);
+constexpr std::chrono::seconds kMaxDuration(base::limits::kDownloadTime.value);
 
 struct Url {
   std::string origin;       // "https://example.com:8443"
@@ -263,8 +265,6 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
     case HttpResponse::Failure::untrusted:
       return Error(ErrorCode::io,
                    "the server's TLS certificate is not trusted by the system or $SSL_CERT_FILE");
-    case HttpResponse::Failure::too_large:
-      return Error(ErrorCode::io, "the response is too large");
     case HttpResponse::Failure::lost:
       return Error(ErrorCode::timeout,
                    "the connection was lost, or there was no response within " +
@@ -272,6 +272,41 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
     default:
       return Error(ErrorCode::io, response.body);
   }
+}
+
+// Requests one URL of a download, and cancels the request if it stalls. A timeout for each read
+// would never end a server that sends a byte now and then.
+Result<HttpResponse> request_unless_stalled(const Url& url, const DownloadRequest& request) {
+  const auto min_bytes = base::limits::kKiB * base::to_seconds(request.stall_time);
+  auto& clock = base::current_clock();
+  const auto started = clock.now();
+  std::atomic<std::size_t> received = 0;
+  std::stop_source cancel;
+  auto context = base::wait_context();
+  const auto outer_stop = std::exchange(context.stop, cancel.get_token());
+  const std::stop_callback on_stop(outer_stop, [&] { cancel.request_stop(); });
+  const base::WaitScope scope(context);
+  const base::Thread watch([&](const std::stop_token& done) {
+    for (std::size_t before = 0; clock.wait(request.stall_time, done); before = received) {
+      if (static_cast<double>(received - before) < min_bytes) cancel.request_stop();
+    }
+  });
+
+  const auto on_progress = [&](std::size_t bytes, std::size_t total) {
+    received = bytes;
+    request.on_progress(bytes, total);
+  };
+  auto response = request_url(url,
+                              {.timeout = kMaxSilence,
+                               .max_response_bytes = request.max_bytes,
+                               .max_duration = kMaxDuration,
+                               .on_progress = on_progress});
+  if (response || outer_stop.stop_requested()) return response;
+  if (cancel.stop_requested())
+    return Error(ErrorCode::timeout, "stalled past " + base::limits::kDownloadStall.text());
+  if (clock.now() - started >= kMaxDuration)
+    return Error(ErrorCode::timeout, "not complete within " + base::limits::kDownloadTime.text());
+  return response;
 }
 
 }  // namespace
@@ -287,11 +322,7 @@ Result<Download> download(const DownloadRequest& request) {
       return Error(ErrorCode::refused, url.origin + " is not encrypted");
 
     base::log::debug("download {}", base::redacted_url(address));
-    auto response = TRY(request_url(url,
-                                    {.timeout = kMaxSilence,
-                                     .max_response_bytes = request.max_bytes,
-                                     .max_duration = kMaxDuration,
-                                     .on_progress = request.on_progress}));
+    auto response = TRY(request_unless_stalled(url, request));
     address = response.location;
     if (response.status / 100 != 3 || address.empty())
       return Download{response.status, std::move(response.body)};
@@ -311,14 +342,13 @@ bool is_http_url(const std::string& url) {
 }
 
 Result<int> post_json(const std::string& url, const std::string& json, base::nanoseconds timeout) {
-  constexpr std::size_t kMaxResponseBytes = 1024 * 1024;
   if (!is_http_url(url)) return Error(ErrorCode::invalid, "not a valid http or https URL");
   const auto [server, credentials] = split_credentials(url);
   HttpRequest request{.method = "POST",
                       .body = json,
                       .type = "application/json",
                       .timeout = timeout,
-                      .max_response_bytes = kMaxResponseBytes,
+                      .max_response_bytes = base::limits::kWebhookReply.value,
                       .max_duration = timeout};
   if (!credentials.empty()) request.headers["Authorization"] = basic_auth_header(credentials);
   return TRY(request_url(server, request)).status;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/limits.h"
 #include "base/result.h"
 #include "base/units.h"
 
@@ -18,6 +19,8 @@ struct DownloadRequest {
   // Progress callback. Receives the number of bytes downloaded and the total size (0 if unknown).
   std::function<void(std::uint64_t received, std::uint64_t total)> on_progress =
       [](std::uint64_t, std::uint64_t) {};
+  // The download fails if it receives less than 1 KiB per second for this long.
+  base::nanoseconds stall_time = std::chrono::seconds(base::limits::kDownloadStall.value);
 };
 
 struct Download {
@@ -27,8 +30,8 @@ struct Download {
 
 // Downloads a file from the Internet or an internal mirror. Follows redirects, except from https to
 // http. Verifies certificates against the system trust store or $SSL_CERT_FILE. Honors
-// $https_proxy, $http_proxy, $all_proxy and $no_proxy as curl does, for HTTP and SOCKS 5 proxies. Times out after 30 s without
-// data, or 15 minutes in total. Can be canceled through the thread's WaitContext. Thread-safe.
+// $https_proxy, $http_proxy, $all_proxy and $no_proxy as curl does, for HTTP and SOCKS 5 proxies. Fails
+// if it stalls, or at limits::kDownloadTime. Can be canceled through the thread's WaitContext. Thread-safe.
 //
 // Returns ErrorCode::refused only if the URL uses plain HTTP and the request does not allow that.
 base::Result<Download> download(const DownloadRequest& request);

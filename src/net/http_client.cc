@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "net/blocked_pipe_signal.h"
+#include "net/credential_files.h"
 #include "net/dialer.h"
 #include "net/network.h"
 #include "net/server_name.h"
@@ -153,18 +154,28 @@ httplib::Result send_file(httplib::ClientImpl& client,
 }
 
 HttpResponse send(httplib::ClientImpl& client, const HttpRequest& request, std::size_t max_bytes) {
-  std::string body;
-  bool is_too_large = false;
+  // A growing string would need up to three times the limit before it reaches it.
+  constexpr std::size_t kPartBytes = 8 * 1024 * 1024;
+  std::vector<std::string> parts(1);
+  std::size_t received = 0;
   const auto receive = [&](const char* data, std::size_t size) {
     base::wait_context().keep_alive();
-    is_too_large = body.size() + size > max_bytes;
-    if (!is_too_large) body.append(data, size);
-    return !is_too_large;
+    received += size;
+    if (parts.back().size() + size > kPartBytes) parts.emplace_back().reserve(kPartBytes);
+    parts.back().append(data, size);
+    return received <= max_bytes;
   };
   const auto result = (request.file.empty() ? send_text : send_file)(client, request, receive);
-  if (!result)
-    return failure_response(is_too_large ? Failure::too_large : failure_of(result.error()),
-                            result.error());
+  if (received > max_bytes) {
+    return {.failure = Failure::too_large,
+            .body = "the response is larger than the limit of " + base::format_bytes(max_bytes)};
+  }
+  if (!result) return failure_response(failure_of(result.error()), result.error());
+
+  auto body = std::move(parts.front());
+  body.reserve(received);
+  for (auto part = parts.begin() + 1; part != parts.end(); ++part)
+    body += std::exchange(*part, {});
   return {.status = result->status,
           .body = std::move(body),
           .location = result->get_header_value("Location")};
@@ -277,7 +288,12 @@ HttpResponse HttpClient::request(const HttpRequest& request) {
     create_client();
     response = attempt(request);
   }
-  if (has_wrong_name()) {
+  const auto tls_files = response.failure == Failure::untrusted
+                             ? check_tls_files({.ca = server_.tls->ca})
+                             : base::Result<void>();
+  if (!tls_files) {
+    response.body = tls_files.error().what;
+  } else if (has_wrong_name()) {
     response.body = describe_wrong_name(address(), Handshake::first, *server_.tls);
   } else if (response.failure == Failure::untrusted) {
     response.body =

@@ -15,6 +15,7 @@
 #include "net/certificate.h"
 #include "net/certificate_authority.h"
 #include "net/changing_requests.h"
+#include "net/credential_files.h"
 #include "net/dialer.h"
 #include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
@@ -101,8 +102,24 @@ natsStatus sign_nonce(
   return nats_Sign(static_cast<const std::string*>(seed)->c_str(), nonce, signature, length);
 }
 
-// Sets the credentials. `seed` stores the nkey seed, which signs the nonce of each connection
-// attempt; it must outlive the connection.
+// Hands a credentials file's part to libnats, which frees it. The file is read for each connection
+// attempt, because its JWT may have been renewed.
+natsStatus supply_jwt(char** jwt, char** error, void* file) {
+  const auto creds = read_creds(*static_cast<const std::string*>(file));
+  *(creds ? jwt : error) = ::strdup((creds ? creds->jwt : creds.error().what).c_str());
+  return creds ? NATS_OK : NATS_ERR;
+}
+
+natsStatus sign_with_creds(
+    char** error, unsigned char** signature, int* length, const char* nonce, void* file) {
+  auto creds = read_creds(*static_cast<const std::string*>(file));
+  if (creds) return sign_nonce(error, signature, length, nonce, &creds->seed);
+  *error = ::strdup(creds.error().what.c_str());
+  return NATS_ERR;
+}
+
+// Sets the credentials. `seed` stores the nkey seed or the path of the credentials file, which signs
+// the nonce of each connection attempt; it must outlive the connection.
 Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::string& seed) {
   const auto auth = TRY(plan::with_context(settings.auth));
   if (!auth.user.empty()) {
@@ -115,17 +132,19 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     TRY(check(natsOptions_SetToken(options, token.c_str()), "token"));
   }
   if (!auth.creds.empty()) {
-    const auto file = plan::creds_files(auth).front();
-    TRY(check(natsOptions_SetUserCredentialsFromFiles(options, file.c_str(), nullptr),
-              file.string()));
+    seed = plan::creds_files(auth).front();
+    TRY(read_creds(seed));
+    TRY(check(
+        natsOptions_SetUserCredentialsCallbacks(options, supply_jwt, &seed, sign_with_creds, &seed),
+        "creds"));
   }
   if (!auth.nkey.empty()) {
-    const auto text = TRY(read_secret_text(auth.nkey));
-    seed = TRY(nats::seed_in(text));
+    seed = TRY(read_seed(auth.nkey));
     const auto key = TRY(nats::public_nkey(seed));
     TRY(check(natsOptions_SetNKey(options, key.c_str(), sign_nonce, &seed), "nkey"));
   }
 
+  TRY(check_tls_files(auth));
   if (!auth.ca.empty()) {  // first, because it replaces all other CAs
     TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
   }
@@ -139,9 +158,12 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
   }
   if (!auth.tls_name.empty())
     TRY(check(natsOptions_SetExpectedHostname(options, auth.tls_name.c_str()), "TLS"));
-  if (!auth.cert.empty()) {
-    TRY(check(natsOptions_LoadCertificatesChain(options, auth.cert.c_str(), auth.key.c_str()),
-              auth.cert.string()));
+  if (!auth.cert.empty() &&
+      natsOptions_LoadCertificatesChain(options, auth.cert.c_str(), auth.key.c_str()) != NATS_OK) {
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: not the private key of {}, or damaged or encrypted",
+                             auth.key.string(),
+                             auth.cert.string()));
   }
   return {};
 }

@@ -2,9 +2,10 @@
 #include "net/secret.h"
 
 #include "base/base64.h"
-#include "base/files.h"
 #include "base/json.h"
+#include "base/json_file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "net/secret_command.h"
 
 #include <cstdlib>
@@ -23,13 +24,13 @@ using base::ErrorCode;
 using base::Result;
 
 Result<std::string> read_json_field(const plan::Secret& secret) {
-  const auto json = base::Json::parse(TRY(base::read_file(secret.file)));
-  if (!json || (*json)[secret.field].text().empty()) {
+  const auto json = TRY(base::read_json_file(secret.file, base::limits::kCredentials));
+  if (json[secret.field].text().empty()) {
     return Error(
         ErrorCode::not_found,
         fmt::format("{} does not contain the field `{}`", secret.file.string(), secret.field));
   }
-  auto value = (*json)[secret.field].text();
+  auto value = json[secret.field].text();
   // Source: github.com/nats-io/jsm.go natscontext/resolver_data.go
   if (!base::lower(value).starts_with("data:")) return value;
   const auto comma = value.find(',');
@@ -68,12 +69,18 @@ Result<std::string> read_secret_text(const plan::Secret& secret) {
   }
   if (!secret.command.empty()) return secret_command(secret.command).read();
   if (!secret.field.empty()) return read_json_field(secret);
-  return base::read_file(secret.file);
+  return base::read_text_file(secret.file, base::limits::kCredentials);
 }
 
 Result<std::string> read_secret(const plan::Secret& secret) {
   const auto text = TRY(read_secret_text(secret));
   auto line = base::split(text, '\n').front();
+  if (secret.variable.empty() && secret.command.empty() && base::trim(line).empty()) {
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: the {} is empty; put the secret on the first line",
+                             secret.file.string(),
+                             base::trim(text).empty() ? "file" : "first line"));
+  }
   // Only an editor or a command adds blanks by accident.
   if (secret.variable.empty() && secret.field.empty()) return std::string(base::trim(line));
   if (line.ends_with('\r')) line.pop_back();

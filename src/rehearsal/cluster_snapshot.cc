@@ -3,6 +3,7 @@
 
 #include "base/build_info.h"
 #include "base/files.h"
+#include "base/json_file.h"
 #include "base/text.h"
 #include "cluster/io/take_sample.h"
 #include "config/config_editor.h"
@@ -416,9 +417,8 @@ std::string to_text(const ClusterSnapshot& snapshot) {
 }
 
 Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
-  const auto text = TRY(base::read_file(file));
-  auto json = Json::parse(text);
-  if (!json) return std::move(json).error().in(file.string());
+  const auto json = base::read_json_file(file, base::limits::kSnapshot);
+  if (!json) return json.error();
   if ((*json)["kind"].text() != kKind) {
     return Error(ErrorCode::invalid,
                  fmt::format("{}: not a snapshot; create one with natsctl discover --snapshot",

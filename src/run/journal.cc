@@ -3,6 +3,7 @@
 
 #include "base/descriptor.h"
 #include "base/digest.h"
+#include "base/limits.h"
 #include "base/reserve.h"
 #include "base/text.h"
 #include "run/journal_format.h"
@@ -214,7 +215,9 @@ Result<Event> Journal::append(Event event) {
 bool Journal::append_sample(ClusterSampled sample, std::string text) {
   const std::lock_guard lock(*mutex_);
   Event event{.text = std::move(text), .data = std::move(sample)};
-  return takes_samples_ && reserve_for_node(path_, position_) &&
+  // Samples must leave room for the events, or a long run could not read its own journal.
+  const bool has_room = position_.bytes < base::limits::kAnyFile.value / 2;
+  return takes_samples_ && has_room && reserve_for_node(path_, position_) &&
          write(event, base::AppendFile::Sync::no);
 }
 

@@ -2,6 +2,7 @@
 #include "cluster/io/http_monitoring_client.h"
 
 #include "base/clock.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "net/dialer.h"
 #include "plan/nats_context.h"
@@ -22,9 +23,9 @@ using base::Result;
 using Failure = net::HttpResponse::Failure;
 
 // A /connz response with 1024 connections has about 1 MiB.
-constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
+constexpr std::size_t kMaxResponseBytes = base::limits::kMonitoringReply.value;
 // /jsz cannot paginate within an account, and returns 2 kB per consumer.
-constexpr std::size_t kMaxJszBytes = 512 * 1024 * 1024;
+constexpr std::size_t kMaxJszBytes = base::limits::kJszReply.value;
 
 // Maps an option name of the system account to its HTTP name where they differ. Source: nats-server
 // server/monitor.go: JSzOptions, HandleJsz and similar.
@@ -62,7 +63,8 @@ Error make_error(const net::HttpResponse& response, const net::HttpRequest& requ
                   " on an open connection"};
     case Failure::too_large:
       return {ErrorCode::protocol,
-              fmt::format("response larger than {} MiB", request.max_response_bytes >> 20U)};
+              fmt::format("response larger than the limit of {} MiB",
+                          request.max_response_bytes >> 20U)};
     default:
       return {ErrorCode::io, response.body};
   }

@@ -2,9 +2,9 @@
 #include "cluster/io/leaders.h"
 
 #include "base/base64.h"
-#include "base/files.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
+#include "net/credential_files.h"
 #include "plan/nats_context.h"
 #include "rules/changes.h"
 
@@ -19,14 +19,11 @@ namespace {
 // Returns the public key of the account of the user in a credentials file; empty if it has none. The
 // server verifies the signature. Source: NATS documentation, decentralized JWT authentication.
 std::string account_in(const plan::fs::path& creds) {
-  const auto text = base::read_file(creds);
-  for (const auto& line : base::split(text ? *text : "", '\n')) {
-    const auto parts = base::split(base::trim(line), '.');
-    const auto payload = base::from_base64(parts.size() == 3 ? parts[1] : "");
-    if (const auto claims = base::Json::parse(payload ? *payload : ""))
-      return (*claims)["nats"]["issuer_account"].text((*claims)["iss"].text());
-  }
-  return {};
+  const auto user = net::read_creds(creds);
+  if (!user) return {};
+  const auto payload = base::from_base64(base::split(user->jwt, '.').at(1));
+  const auto claims = base::Json::parse(payload ? *payload : "");
+  return claims ? (*claims)["nats"]["issuer_account"].text((*claims)["iss"].text()) : "";
 }
 
 // Monitoring names an account by its key or by the name in its JWT, depending on the release.

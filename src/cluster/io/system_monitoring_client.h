@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/limits.h"
 #include "cluster/io/monitoring_client.h"
 #include "cluster/io/system_account.h"
 #include "plan/plan.h"
@@ -27,7 +28,7 @@ class SystemMonitoringClient final : public MonitoringClient {
 
   // A server closes a client or route connection that has more data pending.
   // Source: nats-server server/const.go, MAX_PENDING_SIZE.
-  std::uint64_t max_response_bytes() const override { return std::uint64_t{64} << 20U; }
+  std::uint64_t max_response_bytes() const override { return base::limits::kSystemReply.value; }
 
  private:
   // Returns the server's ID. Performs a new lookup if no ID is cached, or if the cached ID is the

@@ -2,6 +2,7 @@
 #include "platform/container/engine.h"
 
 #include "base/lease_check.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/http_client.h"
@@ -26,7 +27,7 @@ using base::Result;
 constexpr int kNotModified = 304;  // already started or stopped
 constexpr int kNotFound = 404;
 constexpr std::size_t kMaxErrorLength = 500;  // limits the length of error messages
-constexpr std::size_t kMaxResponseBytes = 256 * 1024 * 1024;
+constexpr std::size_t kMaxResponseBytes = base::limits::kEngineReply.value;
 constexpr base::nanoseconds kEngineRestartTimeout =
     std::chrono::seconds(20);  // covers a package upgrade of the engine
 constexpr base::nanoseconds kEngineRetryInterval = std::chrono::milliseconds(500);
@@ -132,16 +133,15 @@ class SocketEngine final : public Engine {
                           address_)};
     }
     const bool is_lost = response.failure == Failure::lost;
-    return {
-        is_lost ? ErrorCode::timeout : ErrorCode::io,
-        fmt::format("{}: {} {}: {}",
-                    address_,
-                    request.method,
-                    request.path.substr(0, request.path.find('?')),
-                    is_lost ? "connection lost, or no response within " +
-                                  base::format_duration(request.timeout)
-                    : response.failure == Failure::too_large ? "the response is larger than 256 MiB"
-                                                             : response.body)};
+    return {is_lost ? ErrorCode::timeout : ErrorCode::io,
+            fmt::format("{}: {} {}: {}",
+                        address_,
+                        request.method,
+                        request.path.substr(0, request.path.find('?')),
+                        is_lost ? "connection lost, or no response within " +
+                                      base::format_duration(request.timeout)
+                        : response.failure == Failure::too_large ? response.body
+                                                                 : response.body)};
   }
 
   std::string address_;  // for error messages

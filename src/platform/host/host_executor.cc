@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/wait.h"
 #include "nats/arguments.h"
 #include "net/dialer.h"
@@ -37,7 +38,7 @@ constexpr base::nanoseconds kJobStartTimeout = std::chrono::minutes(5);
 constexpr base::nanoseconds kJournalTimeout = std::chrono::seconds(2);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
-constexpr std::size_t kMaxFileParts = 256;
+constexpr std::size_t kMaxFileParts = base::limits::kRemoteFile.value / kFilePartBytes + 1;
 constexpr const char* kNobody = "65534:65534::0";
 constexpr const char* kWorkerUser = "65530";  // see enter.sh
 constexpr const char* kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -669,7 +670,8 @@ Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
     text += response.text().substr(response.text().find('\n') + 1);
     if (text.size() < (part + 1) * kFilePartBytes) return text;
   }
-  return error(ErrorCode::invalid, file.string() + ": the file is too large");
+  return error(ErrorCode::invalid,
+               base::oversized_file_error(file, base::limits::kRemoteFile).what);
 }
 
 Result<base::WallTime> HostExecutor::change_time(const plan::fs::path& file) {

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/injected.h"
 #include "base/json.h"
+#include "base/limits.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -23,7 +24,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr std::size_t kMaxApiResponseBytes = 64 * 1024 * 1024;
+constexpr std::size_t kMaxApiResponseBytes = base::limits::kKubernetesReply.value;
 constexpr base::nanoseconds kMaxReadAge = std::chrono::seconds(2);
 const plan::fs::path kServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 

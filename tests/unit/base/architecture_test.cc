@@ -56,8 +56,11 @@ struct LibraryUsers {
 
 const std::vector<LibraryUsers>& library_users() {
   static const std::vector<LibraryUsers> rows = {
-      {"yaml-cpp", std::regex("yaml-cpp/.*"), {"src/base/yaml.cc"}},
+      {"yaml-cpp", std::regex("yaml-cpp/.*"), {"src/base/yaml.cc", "src/base/yaml_syntax.cc"}},
       {"fmt, compiled", std::regex("fmt/format-inl\\.h"), {"src/base/fmt.cc"}},
+      {"Boost.Locale",
+       std::regex("boost/locale.*"),
+       {"src/base/printable.cc", "src/base/text_file.cc", "broker/websocket/frames.cc"}},
       {"Boost.JSON", std::regex("boost/json.*"), {"src/base/json.cc"}},
       {"spdlog", std::regex("spdlog/.*"), {"src/base/log.cc", "broker/log/log.cc"}},
       {"OpenSSL",

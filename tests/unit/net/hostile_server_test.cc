@@ -65,7 +65,7 @@ TEST_SUITE("net: hostile servers") {
       const auto answer = client.request(cluster::MonitoringEndpoint::varz, {}, 5s);
       REQUIRE_FALSE(answer);
       const bool has_body = head.ends_with("\r\n\r\n");
-      if (has_body) CHECK(answer.error().what == "response larger than 32 MiB");
+      if (has_body) CHECK(answer.error().what == "response larger than the limit of 32 MiB");
       CHECK(server.sent() < 64 * kMiB);
     }
   }
