@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/printable.h"
 
+#include "base/text.h"
+
 #include <bit>
 
+#include <boost/locale/encoding_utf.hpp>
 #include <fmt/format.h>
 
 namespace base {
@@ -56,6 +59,11 @@ std::string printable(std::string_view text) {
 
 std::string printable_line(std::string_view text) {
   return escape_controls(text, "");
+}
+
+std::string printable_in_xml(std::string_view text) {
+  const auto valid = boost::locale::conv::utf_to_utf<char>(printable(text));
+  return replace_all(replace_all(valid, "\xef\xbf\xbe", "\\ufffe"), "\xef\xbf\xbf", "\\uffff");
 }
 
 std::string markdown_text(std::string_view text) {

@@ -14,6 +14,9 @@ std::string printable(std::string_view text);
 // Like printable(), but also escapes tabs and newlines.
 std::string printable_line(std::string_view text);
 
+// Like printable(), but also escapes U+FFFE and U+FFFF, and drops invalid UTF-8, which XML forbids.
+std::string printable_in_xml(std::string_view text);
+
 // Escapes text as a single line of Markdown, so that it cannot inject links, images, HTML or table
 // cell separators.
 std::string markdown_text(std::string_view text);

@@ -74,7 +74,7 @@ bool is_failed_step(const StepResult& step) {
 
 std::string escaped(const std::string& text) {
   std::string result;
-  for (const char c : base::printable(text)) {
+  for (const char c : base::printable_in_xml(text)) {
     switch (c) {
       case '&':
         result += "&amp;";

@@ -58,7 +58,7 @@ const platform::Runbook* Manual::runbook_of(const playbook::Step& step) const {
 
 std::string Manual::natsctl(std::vector<std::string> words) const {
   words.push_back(plan_file);
-  return "natsctl " + base::shell_line(words);
+  return "natsctl " + base::printable_shell_line(words);
 }
 
 std::vector<cluster::RaftGroupView> Manual::with_consumers(
@@ -81,11 +81,11 @@ std::string await_group(const std::string& function,
   std::vector<std::string> words = {
       group.account, group.consumer.empty() ? group.stream : group.stream + "." + group.consumer};
   if (!argument.empty()) words.push_back(argument);
-  return fmt::format("await {} {}", function, base::shell_line(words));
+  return fmt::format("await {} {}", function, base::printable_shell_line(words));
 }
 
 std::string quoted(const std::string& text) {
-  return base::shell_word(text);
+  return base::printable_shell_line({text});
 }
 
 }  // namespace actions
