@@ -2,10 +2,13 @@
 #include "base/yaml.h"
 
 #include "base/contains.h"
+#include "base/limits.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "base/values.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
@@ -48,10 +51,25 @@ std::string require_single_line(std::string text, const Yaml& at) {
   return text;
 }
 
+// YAML allows tabs in an empty line and before a comment, but yaml-cpp rejects some of them. Keeps all
+// positions.
+std::string without_harmless_tabs(const std::string& text) {
+  auto lines = split(text, '\n');
+  for (auto& line : lines) {
+    const auto content = std::min(line.find_first_not_of(" \t\r"), line.size());
+    if (content == line.size() || line[content] == '#')
+      std::replace(line.begin(), line.begin() + static_cast<std::ptrdiff_t>(content), '\t', ' ');
+  }
+  return join(lines, "\n");
+}
+
 }  // namespace
 
-Yaml Yaml::read(const std::string& file, const std::string& text, Problems& problems) {
-  const auto documents = read_all(file, text, problems);
+Yaml Yaml::read(const std::string& file,
+                const std::string& text,
+                Problems& problems,
+                YamlRules rules) {
+  const auto documents = read_all(file, text, problems, rules);
   // yaml-cpp also starts a document at a line that is indented less than the first one.
   if (documents.size() > 1) {
     documents[1].add_problem(
@@ -63,22 +81,29 @@ Yaml Yaml::read(const std::string& file, const std::string& text, Problems& prob
 
 std::vector<Yaml> Yaml::read_all(const std::string& file,
                                  const std::string& text,
-                                 Problems& problems) {
+                                 Problems& problems,
+                                 YamlRules rules) {
+  if (text.size() > limits::kYamlFile.value) {
+    problems.push_back({file, 1, 1, "the file is larger than " + limits::kYamlFile.text()});
+    return {};
+  }
+  const auto source = without_harmless_tabs(text);
+  if (const auto found = check_yaml_syntax(file, source, rules); !found.empty()) {
+    problems.insert(problems.end(), found.begin(), found.end());
+    return {};
+  }
+
   std::vector<Yaml> documents;
   try {
-    for (const auto& node : YAML::LoadAll(text)) {
+    for (const auto& node : YAML::LoadAll(source)) {
       if (node.IsNull()) continue;
       documents.emplace_back().node_ =
           std::make_shared<YamlNode>(YamlNode{file, &problems, node, node.Mark()});
     }
     if (documents.empty()) problems.push_back({file, 1, 1, "the file is empty"});
   } catch (const YAML::Exception& failure) {
-    problems.push_back({file,
-                        failure.mark.line + 1,
-                        failure.mark.column + 1,
-                        "invalid YAML: " + failure.msg,
-                        "check the indentation and quotes; inside {…} and […], text with braces or "
-                        "commas must be quoted"});
+    problems.push_back(
+        {file, failure.mark.line + 1, failure.mark.column + 1, "invalid YAML: " + failure.msg});
   }
   return documents;
 }
@@ -106,7 +131,7 @@ Place Yaml::place() const {
 }
 
 void Yaml::add_problem(const std::string& what, const std::string& hint) const {
-  if (!node_) return;
+  if (!node_ || node_->problems->size() >= kMaxProblemsPerFile) return;
   const auto where = path_.empty() ? "" : path_ + ": ";
   const Problem problem{
       node_->file, node_->mark.line + 1, node_->mark.column + 1, where + what, hint};
@@ -117,13 +142,26 @@ void Yaml::add_problem(const std::string& what, const std::string& hint) const {
   if (!is_known) known.push_back(problem);
 }
 
+Yaml Yaml::with_text(const std::string& text) const {
+  Yaml result = *this;
+  if (node_) {
+    result.node_ = std::make_shared<YamlNode>(
+        YamlNode{node_->file, node_->problems, YAML::Node(text), node_->mark});
+  }
+  return result;
+}
+
 std::string Yaml::text() const {
+  return require_single_line(unchecked_text(), *this);
+}
+
+std::string Yaml::unchecked_text() const {
   if (!node_) return "";
   if (kind() != Kind::scalar) {
     add_problem(fmt::format("expected a string, got {}", kind_name(kind())));
     return "";
   }
-  return require_single_line(node_->node.Scalar(), *this);
+  return node_->node.Scalar();
 }
 
 std::int64_t Yaml::number() const {
@@ -156,17 +194,15 @@ double Yaml::fraction() const {
 
 bool Yaml::flag() const {
   if (!node_) return false;
-  const auto word = lower(text());
-  if (word != "true" && word != "false")
-    add_problem(fmt::format("invalid boolean '{}'; expected true or false", word));
-  return word == "true";
+  const auto value = read_boolean(text());
+  if (!value) add_problem(value.error().what);
+  return value && *value;
 }
 
 nanoseconds Yaml::duration() const {
   if (!node_) return {};
-  const auto value = parse_duration(text());
+  const auto value = read_duration(text());
   if (!value) add_problem(value.error().what);
-  if (value && *value < nanoseconds(0)) add_problem("duration must not be negative");
   return value ? *value : nanoseconds(0);
 }
 
@@ -178,13 +214,16 @@ std::vector<std::string> Yaml::texts() const {
   return result;
 }
 
+bool Yaml::has_entries(Kind expected) const {
+  if (kind() == expected) return true;
+  if (kind() != Kind::null)
+    add_problem(fmt::format("expected {}, got {}", kind_name(expected), kind_name(kind())));
+  return false;
+}
+
 std::vector<Yaml> Yaml::items() const {
   std::vector<Yaml> result;
-  if (!node_) return result;
-  if (kind() != Kind::list) {
-    add_problem(fmt::format("expected a list, got {}", kind_name(kind())));
-    return result;
-  }
+  if (!has_entries(Kind::list)) return result;
   for (std::size_t i = 0; i < node_->node.size(); ++i) {
     Yaml item;
     const YAML::Node child = node_->node[i];
@@ -198,12 +237,10 @@ std::vector<Yaml> Yaml::items() const {
 
 std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
   std::vector<std::pair<std::string, Yaml>> result;
-  if (!node_) return result;
-  if (kind() != Kind::map) {
-    add_problem(fmt::format("expected a map, got {}", kind_name(kind())));
-    return result;
-  }
+  if (!has_entries(Kind::map)) return result;
 
+  std::map<std::string, int> lines;
+  std::vector<Yaml> merged;
   for (const auto& entry : node_->node) {
     Yaml field;
     auto key = entry.first.IsScalar() ? entry.first.Scalar() : std::string("?");
@@ -213,14 +250,21 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
     key = require_single_line(std::move(key), field);
 
     // yaml-cpp silently keeps the first of several equal keys, so duplicates are detected here.
-    const auto duplicate =
-        std::find_if(result.begin(), result.end(), [&](const auto& f) { return f.first == key; });
-    if (duplicate != result.end()) {
-      field.add_problem(
-          fmt::format("duplicate key '{}'", key),
-          fmt::format("first defined on line {}", duplicate->second.node_->mark.line + 1));
+    if (const auto [first, is_new] = lines.emplace(key, field.place().line); !is_new) {
+      field.add_problem(fmt::format("duplicate key '{}'", key),
+                        fmt::format("first defined on line {}", first->second));
+    } else if (key == "<<") {
+      merged = field.kind() == Kind::list ? field.items() : std::vector{field};
     } else {
       result.emplace_back(key, std::move(field));
+    }
+  }
+
+  // The map's own keys take precedence, then the earlier maps. Source: yaml.org/type/merge.html
+  for (auto& other : merged) {
+    if (other.kind() == Kind::map) other.path_ = path_;
+    for (auto& field : other.fields()) {
+      if (lines.emplace(field.first, 0).second) result.push_back(std::move(field));
     }
   }
   return result;
@@ -230,7 +274,7 @@ YamlMap::YamlMap(const Yaml& yaml) : yaml_(yaml), fields_(yaml.fields()) {}
 
 Yaml YamlMap::required(const std::string& key) {
   auto field = optional(key);
-  if (!field && yaml_.kind() == Yaml::Kind::map)
+  if (!field && (yaml_.kind() == Yaml::Kind::map || yaml_.kind() == Yaml::Kind::null))
     yaml_.add_problem(fmt::format("missing key '{}'", key));
   return field;
 }
@@ -245,7 +289,7 @@ Yaml YamlMap::optional(const std::string& key) {
 
 void YamlMap::finish() {
   for (const auto& [name, field] : fields_) {
-    if (base::contains(known_, name)) continue;
+    if (base::contains(known_, name) || (yaml_.path_.empty() && name.starts_with("x-"))) continue;
     const auto dot = name.find('.');
     const auto first = name.substr(0, dot);
     if (dot != std::string::npos && base::contains(known_, first)) {

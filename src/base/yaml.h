@@ -4,6 +4,7 @@
 #include "base/problem.h"
 #include "base/result.h"
 #include "base/units.h"
+#include "base/yaml_syntax.h"
 
 #include <memory>
 #include <optional>
@@ -12,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-// YAML reader that reports every error with file, line and column. The only module that uses
-// yaml-cpp.
+// YAML reader that reports every error with file, line and column. This and yaml_syntax.h
+// are the only modules that use yaml-cpp.
 namespace base {
 
 struct YamlNode;  // wraps yaml-cpp's node; defined in yaml.cc
@@ -36,14 +37,18 @@ class Yaml {
   enum class Kind { missing, null, scalar, list, map };
 
   // Parses a file that must have one document, and reports any further ones in `problems`. On a
-  // syntax error, also returns a value of Kind::missing.
-  static Yaml read(const std::string& file, const std::string& text, Problems& problems);
+  // syntax error or past a limit, also returns a value of Kind::missing.
+  static Yaml read(const std::string& file,
+                   const std::string& text,
+                   Problems& problems,
+                   YamlRules rules = YamlRules::saved);
 
   // Parses all documents of a file, and skips the empty ones. On a syntax error, or if all are
   // empty, appends to `problems` and returns none.
   static std::vector<Yaml> read_all(const std::string& file,
                                     const std::string& text,
-                                    Problems& problems);
+                                    Problems& problems,
+                                    YamlRules rules = YamlRules::foreign);
 
   Yaml() = default;
 
@@ -60,26 +65,37 @@ class Yaml {
   // Records an error at this value's position in the file.
   void add_problem(const std::string& what, const std::string& hint = "") const;
 
-  std::string text() const;  // scalar value; control characters are an error
+  // Returns a scalar with this text, at the position of this value.
+  Yaml with_text(const std::string& text) const;
+
+  std::string unchecked_text() const;  // scalar value, for names that other programs have chosen
+  std::string text() const;            // scalar value; control characters are an error
   std::int64_t number() const;
   std::int64_t number_between(std::int64_t min, std::int64_t max) const;
   double fraction() const;
-  bool flag() const;  // accepts only true and false
+  bool flag() const;  // see values.h
   nanoseconds duration() const;
   // Returns a list of scalars. A single scalar is treated as a one-element list.
   std::vector<std::string> texts() const;
 
-  std::vector<Yaml> items() const;  // list elements
-  std::vector<std::pair<std::string, Yaml>> fields()
-      const;  // map entries in file order; reports duplicate keys
+  // A key without a value, as when its entries are commented out, has no items and no fields.
+  std::vector<Yaml> items() const;
+
+  // Returns the entries of a map in file order, followed by those that `<<` merges into it. Reports
+  // duplicate keys.
+  std::vector<std::pair<std::string, Yaml>> fields() const;
 
  private:
   friend class YamlMap;
+
+  bool has_entries(Kind expected) const;
+
   std::shared_ptr<const YamlNode> node_;
   std::string path_;
 };
 
-// Reads the keys of one map. Reports duplicate keys, and in finish() all keys that were not read:
+// Reads the keys of one map. Reports duplicate keys, and in finish() all keys that were not read.
+// Top-level keys that start with "x-" are exempt, because they hold anchors:
 //
 //   YamlMap map(yaml);
 //   node.name = map.required("name").text();

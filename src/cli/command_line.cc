@@ -6,10 +6,12 @@
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "base/wait.h"
 #include "cli/completion.h"
 #include "cli/help.h"
 #include "cli/man_pages.h"
+#include "cli/option_values.h"
 #include "cli/sudo_password.h"
 #include "commands/acceptance.h"
 #include "plan/nats_context.h"
@@ -190,15 +192,17 @@ void require_values(const CLI::App& command, const std::vector<const char*>& wor
 std::string make_absolute_if_path(const CLI::App& command,
                                   const CLI::Option* option,
                                   const std::string& value) {
+  const auto read = read_local_path(value);
+  const auto path = read ? *read : value;
   if (option != nullptr && option->check_name("--playbook"))
-    return plan::resolve_playbook(value, run::fs::absolute("."));
+    return plan::resolve_playbook(path, run::fs::absolute("."));
   constexpr std::array<std::string_view, 3> kPathTypes = {"FILE", "DIR", "PATH"};
   const auto* cluster = command.get_option_no_throw("CLUSTER");
   const bool is_path = option != nullptr
                            ? base::contains(kPathTypes, option->get_type_name())
-                           : cluster != nullptr && cluster->results() == std::vector{value} &&
-                                 commands::PlanSource{.locations = {value}}.is_file();
-  return is_path && !value.empty() ? run::fs::absolute(value).string() : value;
+                           : cluster != nullptr && cluster->results() == std::vector{path} &&
+                                 commands::PlanSource{.locations = {path}}.is_file();
+  return is_path && !value.empty() ? run::fs::absolute(path).string() : value;
 }
 
 // Returns arguments that repeat this command from any directory. Omits --state-dir, which the later
@@ -318,9 +322,7 @@ bool add_acceptances(Globals& globals,
                      const std::vector<std::string>& lists,
                      const std::string& origin) {
   findings::Acceptances given;
-  for (const auto& item : base::split(base::join(lists, ","), ',')) {
-    const std::string entry(base::trim(item));
-    if (entry.empty()) continue;
+  for (const auto& entry : base::read_list(base::join(lists, ","))) {
     given.add(entry);
     globals.accept.add(entry);
   }
@@ -385,9 +387,13 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     // Every command accepts --yes, so scripts need not know which commands prompt.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
+  add_readers_by_type(app);
   if (const auto exit_code = run_internal_command(app, argc, argv)) return *exit_code;
 
-  std::vector<const char*> words(argv, argv + argc);
+  const auto arguments = with_joined_lists(app, {argv, argv + argc});
+  std::vector<const char*> words;
+  for (const auto& argument : arguments)
+    words.push_back(argument.c_str());
   try {
     if (argc > 1 && std::string_view(words[1]) == "help") {
       words.erase(words.begin() + 1);
@@ -404,7 +410,8 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     return run::kSuccess;
   } catch (const CLI::ParseError& wrong) {
     print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : short_help(app));
-    return run::kUsageError;
+    if (globals.output == output::Output::text) return run::kUsageError;
+    return fail(globals.output, run::Reason::usage_error, "the input is invalid");
   }
 
   complete_globals(globals);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "cli/command.h"
+#include "cli/option_values.h"
+#include "plan/values.h"
 
 #include <CLI/CLI.hpp>
 
@@ -19,6 +22,21 @@ Command with_accept(Command command) {
 Command with_selected_context(Command command) {
   command.uses_selected_context = true;
   return command;
+}
+
+base::Result<std::string> read_flag_value(const std::string& text) {
+  return std::string(TRY(base::read_boolean(text)) ? "true" : "false");
+}
+
+base::Result<std::string> read_socket_path(const std::string& text) {
+  return plan::fs::absolute(TRY(plan::read_path(text, plan::PathOn::node))).string();
+}
+
+// Rejects a URL, because arguments are written to the journal (I21).
+base::Result<std::string> read_notify_file(const std::string& text) {
+  if (text.find("://") == std::string::npos) return read_local_path(text);
+  return base::Error(base::ErrorCode::invalid,
+                     "the URL is a secret; put it in a file or in NATSCTL_NOTIFY");
 }
 
 using Group = std::pair<std::string_view, std::vector<Command>>;
@@ -80,10 +98,12 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
 }
 
 void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group) {
-  app.add_option("-n,--namespace", spec.name_space, "Namespace of the StatefulSet")
+  with_reader(app.add_option("-n,--namespace", spec.name_space, "Namespace of the StatefulSet"),
+              plan::read_argument)
       ->type_name("NAME")
       ->group(group);
-  app.add_option("--kube-context", spec.context, "kubeconfig context to use")
+  with_reader(app.add_option("--kube-context", spec.context, "kubeconfig context to use"),
+              plan::read_argument)
       ->type_name("NAME")
       ->group(group);
   // Make the path absolute, because a plan would resolve it against its own directory.
@@ -96,8 +116,10 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
 }
 
 void add_cluster_options(CLI::App& app, commands::PlanSource& source) {
-  app.add_option(
-         "CLUSTER", source.locations, "Plan file, or URL: http://HOST:8222 or nats://HOST:4222")
+  with_reader(
+      app.add_option(
+          "CLUSTER", source.locations, "Plan file, or URL: http://HOST:8222 or nats://HOST:4222"),
+      read_plan_argument)
       ->type_name("");
   const char* group = kDiscoveryGroup;
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
@@ -105,58 +127,68 @@ void add_cluster_options(CLI::App& app, commands::PlanSource& source) {
   };
   const auto add_list =
       [&](const char* name, auto& value, const char* type, const char* description) {
-        add(name, value, type, description)->delimiter(',')->allow_extra_args(false);
+        add_list_option(app, name, value, description, plan::read_argument)
+            ->type_name(type)
+            ->group(group);
       };
+  const auto add_flag = [&](const char* name, bool& value, const char* description) {
+    with_reader(app.add_flag(name, value, description), read_flag_value)->group(group);
+  };
   auto& search = source.search;
   add_list("--ssh", search.hosts, "HOSTS", "Hosts running the servers or containers: h1,user@h2");
   add("--ssh-config", search.ssh_config, "FILE", "ssh config file; default ~/.ssh/config");
-  app.add_flag("--sudo", search.sudo, "Use sudo on the hosts")->group(group);
-  add("--compose", search.project, "PROJECT", "Compose project that runs the servers");
+  add_flag("--sudo", search.sudo, "Use sudo on the hosts");
+  with_reader(add("--compose", search.project, "PROJECT", "Compose project that runs the servers"),
+              plan::read_argument);
   add_list("--container", search.containers, "NAMES", "Containers that run the servers");
-  app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
-  add("--socket", search.socket, "FILE", "Container runtime socket");
-  add("--statefulset", search.stateful_set, "NAME", "StatefulSet that runs the servers");
+  add_flag("--podman", search.podman, "Use Podman instead of Docker");
+  with_reader(add("--socket", search.socket, "FILE", "Container runtime socket"), read_socket_path);
+  with_reader(
+      add("--statefulset", search.stateful_set, "NAME", "StatefulSet that runs the servers"),
+      plan::read_argument);
   add_kubernetes_options(app, search.kubernetes, group);
 }
 
 void add_release_options(CLI::App& app, commands::PlanSource& source) {
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
-    app.add_option(name, value, description)->type_name(type)->group("Release");
+    return app.add_option(name, value, description)->type_name(type)->group("Release");
   };
-  add("--to", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest");
+  with_reader(add("--to", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest"),
+              plan::read_version);
   add("--binary", source.binary, "FILE", "Binary or .tar.gz to install; default: download it");
-  add("--image",
-      source.image,
-      "IMAGE",
-      "Image to run; default: the current image at the target version");
+  with_reader(add("--image",
+                  source.image,
+                  "IMAGE",
+                  "Image to run; default: the current image at the target version"),
+              plan::read_argument);
 }
 
 void add_target_options(CLI::App& app, commands::PlanSource& source) {
   add_release_options(app, source);
-  app.add_option("--via",
-                 source.via,
-                 "Intermediate versions, such as 2.12,2.14, or none; default: the safest path")
+  add_list_option(app,
+                  "--via",
+                  source.via,
+                  "Intermediate versions, such as 2.12,2.14, or none; default: the safest path")
       ->type_name("VERSIONS")
-      ->group("Release")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+      ->group("Release");
   add_cluster_options(app, source);
 }
 
 void add_keep_online_option(CLI::App& app, commands::PlanSource& source) {
-  app.add_option("--keep-online",
-                 source.keep_online,
-                 "Streams to scale to R3 during the run: ORDERS,APP/*, all or none")
-      ->type_name("STREAMS")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  add_list_option(app,
+                  "--keep-online",
+                  source.keep_online,
+                  "Streams to scale to R3 during the run: ORDERS,APP/*, all or none")
+      ->type_name("STREAMS");
 }
 
 void add_plan_options(CLI::App& app, commands::PlanSource& source) {
   add_target_options(app, source);
   add_keep_online_option(app, source);
-  app.add_option(
-         "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file")
+  with_reader(
+      app.add_option(
+          "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file"),
+      read_local_path)
       ->each([&source](const std::string&) { source.has_playbook_option = true; })
       ->type_name("NAME");
 }
@@ -197,16 +229,11 @@ void add_run_options(CLI::App& app, commands::RunOptions& options) {
       ->check([](const std::string& command) -> std::string {
         return command.empty() ? "the command is empty" : "";
       });
-  app.add_option("--notify-file",
-                 options.notify_file,
-                 "File containing a webhook URL; default: the URL in NATSCTL_NOTIFY")
-      ->type_name("FILE")
-      ->check([](const std::string& file) -> std::string {
-        // Reject a URL, because arguments are written to the journal (I21).
-        return file.find("://") == std::string::npos
-                   ? ""
-                   : "the URL is a secret; put it in a file or in NATSCTL_NOTIFY";
-      });
+  with_reader(app.add_option("--notify-file",
+                             options.notify_file,
+                             "File containing a webhook URL; default: the URL in NATSCTL_NOTIFY"),
+              read_notify_file)
+      ->type_name("FILE");
   add_web_options(app, options.web);
   add_take_over_option(app, options);
 }

@@ -2,6 +2,7 @@
 
 // The up and down commands: run the plan's servers as processes on this host.
 #include "cli/command.h"
+#include "cli/option_values.h"
 #include "rehearsal/local_cluster.h"
 
 #include <CLI/CLI.hpp>
@@ -17,7 +18,9 @@ Command make_local_cluster_command(const std::string& name,
                                    Operation operation) {
   return {name, summary, [operation](CLI::App& app) -> Run {
             auto plan = std::make_shared<std::string>();
-            app.add_option("PLAN", *plan, "Path to the plan file")->required()->type_name("");
+            with_reader(app.add_option("PLAN", *plan, "Path to the plan file"), read_plan_argument)
+                ->required()
+                ->type_name("");
             return [plan, operation](const Globals& globals) { return operation(globals, *plan); };
           }};
 }

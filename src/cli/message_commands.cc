@@ -2,12 +2,16 @@
 
 // The sub, pub and request commands: minimal clients, so that the tutorial needs no other tool.
 #include "base/clock.h"
+#include "base/text.h"
+#include "base/values.h"
 #include "cli/command.h"
+#include "cli/option_values.h"
 #include "commands/runbook.h"
 #include "commands/session.h"
 #include "net/simple_client.h"
 #include "output/event_format.h"
 #include "plan/nats_context.h"
+#include "plan/values.h"
 
 #include <algorithm>
 
@@ -35,7 +39,6 @@ std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
                  options->servers,
                  "Comma-separated server URLs, such as nats://HOST:PORT; default: $NATS_URL, the "
                  "context's URLs, or 127.0.0.1:4222")
-      ->delimiter(',')
       ->allow_extra_args(false)  // the next argument is the subject, not another server
       ->envname("NATS_URL")
       ->type_name("URL");
@@ -45,15 +48,16 @@ std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
 
 net::ClientOptions connect_options(const Globals& globals, const TrafficOptions& options) {
   net::ClientOptions settings;
-  auto servers = options.servers;
+  auto servers = base::read_list(base::join(options.servers, ","));
   if (servers.empty() && !globals.auth.context.empty()) {
     // An unreadable context is reported when connecting.
     if (const auto context = plan::read_nats_context(globals.auth.context)) servers = context->urls;
   }
   if (servers.empty()) servers = {"nats://127.0.0.1:4222"};
   for (const auto& server : servers) {
-    settings.servers.push_back(server.find("://") == std::string::npos ? "nats://" + server
-                                                                       : server);
+    settings.servers.push_back(server.find("://") == std::string::npos
+                                   ? "nats://" + server
+                                   : plan::with_lowercase_scheme(server));
   }
   settings.auth = globals.auth;
   if (const auto timeout = base::parse_duration(options.timeout)) settings.timeout = *timeout;
@@ -160,6 +164,7 @@ Command request_command() {
                                     "Send a JetStream API request for a stream or consumer, using "
                                     "the servers and credentials from this plan file")
                          ->type_name("FILE");
+        with_reader(plan, read_plan_argument);
         plan->needs(app.add_option("--account", options->account, "Account that owns the stream")
                         ->type_name("NAME")
                         ->needs(plan));

@@ -32,8 +32,7 @@ Command rehearse_command() {
             ->type_name("PATH");
         app.add_option("--data",
                        options->data_limit,
-                       "Maximum JetStream data to generate, before replication; default: 200MB")
-            ->transform(CLI::AsSizeValue(true).description(""))
+                       "Maximum JetStream data to generate, before replication; default: 200M")
             ->type_name("SIZE");
         app.add_option("--junit", options->junit, "Write the result as JUnit XML to this file")
             ->type_name("FILE");

@@ -4,6 +4,7 @@
 #include "commands/upgrade.h"
 
 #include "cli/command.h"
+#include "cli/option_values.h"
 #include "commands/run_controls.h"
 #include "nats/version.h"
 #include "rehearsal/rehearse.h"
@@ -78,14 +79,12 @@ void add_repair_options(CLI::App& app, UpgradeOptions& all) {
   all.source.playbook = playbook::kRepair;
   add_cluster_options(app, all.source);
   auto& options = all.source.repair;
-  app.add_option("--good", options.good, "Server with the intact replica; default: auto-detect")
-      ->type_name("[STREAM=]SERVER")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  app.add_option("--remove-peer", options.peers, "Remove this permanently lost JetStream server")
-      ->type_name("NAME")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  add_list_option(
+      app, "--good", options.good, "Server with the intact replica; default: auto-detect")
+      ->type_name("[STREAM=]SERVER");
+  add_list_option(
+      app, "--remove-peer", options.peers, "Remove this permanently lost JetStream server")
+      ->type_name("NAME");
 }
 
 void add_replace_options(CLI::App& app, UpgradeOptions& options) {
@@ -111,10 +110,7 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   source.playbook = playbook::kRestart;
   add_cluster_options(app, source);
   add_keep_online_option(app, source);
-  app.add_option("--only", source.only, "Restart only these servers")
-      ->type_name("SERVERS")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  add_list_option(app, "--only", source.only, "Restart only these servers")->type_name("SERVERS");
   app.add_flag(
       "--outdated", source.only_outdated, "Restart only Pods that do not match the Pod template");
   // For `natsctl controller`.

@@ -107,7 +107,8 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
   if (is_discovered || !is_edited_since(run.plan_file, run.started)) return true;
 
   base::Problems problems;
-  const auto edited = plan::parse_plan(run.plan_file, base::read_or_empty(run.plan_file), problems);
+  const auto file = plan::read_plan_file(run.plan_file, plan::NamedFiles::unchecked, problems);
+  const auto* edited = file ? &file->plan : nullptr;
   for (const auto& problem : problems)
     output::print_error(problem.text());
   if (!edited || text_without_additions(*edited) != text_without_additions(plan)) {
@@ -119,7 +120,7 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
 
   if (!edited) return true;
   plan.policy.accept.add_all(edited->policy.accept.entries);
-  return has_known_ids(edited->policy.accept, run.plan_file + ": policy.accept");
+  return has_known_ids(edited->policy.accept, file->locations.origin("policy.accept"));
 }
 
 int explain_finding(const Settings& settings, const std::string& id) {

@@ -2,10 +2,11 @@
 #include "commands/plan_source.h"
 
 #include "base/contains.h"
-#include "base/files.h"
 #include "base/printable.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_file.h"
+#include "base/values.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
 #include "cluster/offline_peers.h"
@@ -13,7 +14,8 @@
 #include "commands/operations/operation.h"
 #include "config/temp_node_addresses.h"
 #include "discover/discover_cluster.h"
-#include "nats/url.h"
+#include "nats/version.h"
+#include "net/credential_files.h"
 #include "plan/codec.h"
 #include "plan/image_reference.h"
 #include "plan/nats_context.h"
@@ -108,47 +110,104 @@ void override_auth(plan::Auth& auth, const plan::Auth& options) {
   if (!options.key.empty()) auth.key = options.key;
 }
 
-bool url_has_credentials(const std::string& location) {
-  const auto url = nats::Url::parse(location);
-  return url && url->has_user;
-}
-
 base::Error invalid_usage(std::string what) {
   return {base::ErrorCode::invalid, std::move(what)};
 }
 
+// How errors refer to the parts of a release.
+struct ReleaseLabels {
+  std::string version = "--to";
+  std::string binary = "--binary";
+  std::string image = "--image";
+  std::string version_setting = "--to";  // for remedies
+};
+
 base::Result<std::string> version_named_by(const PlanSource& source,
-                                           const release::DownloadOptions& download) {
+                                           const release::DownloadOptions& download,
+                                           const ReleaseLabels& labels) {
   if (!source.to.empty()) {
     auto version = release::resolve_version(source.to, download);
-    return version ? version : std::move(version).error().in("--to");
+    return version ? version : std::move(version).error().in(labels.version);
   }
   if (!source.binary.empty()) {
     auto binary = release::open_supplied_binary(source.binary, download.sha256);
-    if (!binary) return std::move(binary).error().in("--binary");
+    if (!binary) return std::move(binary).error().in(labels.binary);
     if (!binary->version.empty()) return binary->version;
     const auto version = release::version_of(binary->file, binary->sha256);
     if (version) return *version;
-    if (version.error().code == base::ErrorCode::refused)
-      return invalid_usage("--binary: " + version.error().what +
-                           "; if the binary is a different release, specify its version with --to");
-    return invalid_usage(
-        fmt::format("--binary: {}; if the binary is built for a different architecture, specify "
-                    "its version with --to",
-                    version.error().what));
+    return invalid_usage(fmt::format("{}: {}; if the binary is {}, specify its version with {}",
+                                     labels.binary,
+                                     version.error().what,
+                                     version.error().code == base::ErrorCode::refused
+                                         ? "a different release"
+                                         : "built for a different architecture",
+                                     labels.version_setting));
   }
   if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
-  return invalid_usage(fmt::format(
-      "--image {}: the tag is not a full version; specify the version with --to", source.image));
+  return invalid_usage(
+      fmt::format("{} {}: the tag is not a full version; specify the version with {}",
+                  labels.image,
+                  source.image,
+                  labels.version_setting));
+}
+
+base::Result<std::vector<std::string>> resolve_versions(const std::vector<std::string>& names,
+                                                        const release::DownloadOptions& download) {
+  auto versions = TRY(plan::read_versions(names));
+  for (auto& version : versions)
+    version = TRY(release::resolve_version(version, download));
+  return versions;
+}
+
+release::DownloadOptions download_options_for(const plan::Release& release) {
+  auto download = download_options();
+  download.mirror = release.mirror;
+  download.sha256 = release.sha256;
+  return download;
+}
+
+// Returns the plan's release with full versions, which are determined as for the options. What the
+// options override is not looked up.
+base::Result<plan::Release> resolve_release(const plan::PlanFile& file, const PlanSource& options) {
+  auto release = file.plan.release;
+  const auto& at = file.locations;
+  const auto download = download_options_for(release);
+  const PlanSource keys{.to = release.version, .binary = release.binary, .image = release.image};
+  if (keys.names_release() && !nats::Version::parse(release.version)) {
+    const bool has_own_files = !keys.binary.empty() || !keys.image.empty();
+    const bool is_overridden = !options.binary.empty() || !options.image.empty() ||
+                               (!options.to.empty() && !has_own_files);
+    if (is_overridden || options.purpose == discover::Purpose::status) {
+      release = {.version = {},
+                 .binary = {},
+                 .sha256 = options.binary.empty() ? "" : release.sha256,
+                 .mirror = release.mirror,
+                 .via = release.via};
+    } else if (release.version.empty() && !options.to.empty()) {
+      release.version = TRY(version_named_by(options, download, {}));
+    } else {
+      release.version = TRY(version_named_by(keys,
+                                             download,
+                                             {.version = at.origin("release.version"),
+                                              .binary = at.origin("release.binary"),
+                                              .image = at.origin("release.image"),
+                                              .version_setting = "release.version"}));
+    }
+  }
+
+  if (!release.via || !options.via.empty() || options.purpose == discover::Purpose::status)
+    return release;
+  auto via = resolve_versions(*release.via, download);
+  if (!via) return std::move(via).error().in(at.origin("release.via"));
+  release.via = *std::move(via);
+  return release;
 }
 
 // Returns `release` with the command-line overrides applied.
 base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Release release) {
-  auto download = download_options();
-  download.mirror = release.mirror;
-  download.sha256 = release.sha256;
+  const auto download = download_options_for(release);
   if (source.names_release()) {
-    const auto version = TRY(version_named_by(source, download));
+    const auto version = TRY(version_named_by(source, download, {}));
     if (source.to.empty() && !release.version.empty() && version != release.version) {
       return invalid_usage(fmt::format(
           "{0} is version {1}, but the plan specifies {2}; update the plan, or pass --to {1}",
@@ -167,13 +226,9 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
   }
 
   if (source.via.empty()) return release;
-  release.via.emplace();
-  if (source.via == std::vector<std::string>{"none"}) return release;
-  for (const auto& name : source.via) {
-    auto version = release::resolve_version(name, download);
-    if (!version) return std::move(version).error().in("--via");
-    release.via->push_back(*version);
-  }
+  auto via = resolve_versions(source.via, download);
+  if (!via) return std::move(via).error().in("--via");
+  release.via = *std::move(via);
   return release;
 }
 
@@ -195,47 +250,53 @@ bool has_kubernetes_options(const platform::Search& search) {
   return !access.name_space.empty() || !access.context.empty() || !access.kubeconfig.empty();
 }
 
-LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, NamedFiles files) {
-  const auto& file = source.locations.front();
+// Reads the plan into `file`, and applies the release options to it. Returns an exit code.
+int read_plan_into(std::optional<plan::PlanFile>& file,
+                   const Settings& settings,
+                   const PlanSource& source,
+                   NamedFiles files) {
+  const auto& name = source.locations.front();
   const auto& search = source.search;
   if (!platform::is_empty(search) || search.sudo || search.podman || !search.ssh_config.empty() ||
       !search.socket.empty() || has_kubernetes_options(search)) {
-    output::print_error(file +
+    output::print_error(name +
                         " already lists the servers and how to access them; pass either a plan "
                         "file or discovery options");
-    return {.exit_code = run::kUsageError};
+    return run::kUsageError;
   }
 
   base::Problems problems;
   // The plan's own binary is not needed if the options replace it.
-  const bool checks_files = files == NamedFiles::checked && !source.names_release();
-  std::optional<plan::Plan> plan;
-  if (!checks_files) {
-    if (const auto text = base::read_file(file)) plan = plan::parse_plan(file, *text, problems);
-  }
-  // This also reports a file that cannot be read.
-  if (!plan && problems.empty()) plan = plan::read_plan(file, problems);
+  file =
+      plan::read_plan_file(name, source.names_release() ? NamedFiles::unchecked : files, problems);
   print_problems(problems);
-  if (!plan || !has_known_ids(plan->policy.accept, file + ": policy.accept"))
-    return {.exit_code = run::kUsageError};
+  if (!file || !has_known_ids(file->plan.policy.accept, file->locations.origin("policy.accept")))
+    return run::kUsageError;
 
-  auto release = release_named_by(source, plan->release);
-  if (!release) return report_load_error(settings, release::kReleaseUnavailable, release.error());
-  plan->release = *std::move(release);
-  if (!plan->temp_node) plan::place_temp_node(*plan);
-  return {.plan = std::move(plan)};
+  auto release = resolve_release(*file, source);
+  if (release) release = release_named_by(source, *release);
+  if (!release)
+    return report_load_error(settings, release::kReleaseUnavailable, release.error()).exit_code;
+  file->plan.release = *std::move(release);
+  if (!file->plan.temp_node) plan::place_temp_node(file->plan);
+  return run::kSuccess;
 }
 
-// Moves the plan, with the directories of its local nodes, into a subdirectory that is the same
-// whenever this cluster is discovered. Other clusters on this host may have nodes of the same names.
-void move_into_own_directory(plan::Plan& plan) {
+// Returns a name that is the same whenever this cluster is discovered.
+std::string directory_name_of(const plan::Plan& plan) {
   int port = plan.nodes.front().client.port;
   for (const auto& node : plan.nodes)
     port = std::min(port, node.client.port);
   auto name = fmt::format("{}-{}", plan.cluster.empty() ? "cluster" : plan.cluster, port);
   std::ranges::replace_if(
       name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '-');
+  return name;
+}
 
+// Moves the plan, with the directories of its local nodes, into a subdirectory of its own. Other
+// clusters on this host may have nodes of the same names.
+void move_into_own_directory(plan::Plan& plan) {
+  const auto name = directory_name_of(plan);
   const auto parent = plan.file.parent_path();
   const auto move = [&](fs::path& path) {
     const auto inside = path.lexically_relative(parent);
@@ -256,8 +317,8 @@ LoadedPlan validate_discovered_plan(const Settings& settings, LoadedPlan loaded)
     found.push_back(kClusterNotFound.at(
         {},
         fmt::format("natsctl cannot use the server name {}.", base::quoted(node.name)),
-        "Set a server_name that contains only letters, digits and _.:- and begins with a letter or "
-        "a digit."));
+        "Set a server_name that contains only letters, digits and _.:@+- and begins with a letter "
+        "or a digit."));
   }
   if (!found.empty()) return {.exit_code = print_verdict(settings, found, {})};
 
@@ -320,11 +381,15 @@ void mention_unfinished_run(const Settings& settings) {
 
 }  // namespace
 
+bool PlanSource::is_pipe() const {
+  return locations.size() == 1 && base::is_pipe(locations.front());
+}
+
 bool PlanSource::is_file() const {
   if (locations.size() != 1) return false;
   const auto& word = locations.front();
   std::error_code failure;
-  if (fs::exists(word, failure)) return true;
+  if (fs::exists(word, failure) || is_pipe()) return true;
   if (word.find(':') != std::string::npos) return false;
   return word.find('/') != std::string::npos || word.ends_with(".yaml") || word.ends_with(".yml");
 }
@@ -332,9 +397,10 @@ bool PlanSource::is_file() const {
 namespace {
 
 // NATS clients take several URLs as one comma-separated list.
-std::vector<std::string> split_urls(const std::vector<std::string>& words) {
-  auto urls = base::split(base::join(words, ","), ',');
-  std::erase(urls, "");
+base::Result<std::vector<std::string>> read_urls(const std::vector<std::string>& words) {
+  auto urls = base::read_list(base::join(words, ","));
+  for (auto& url : urls)
+    url = TRY(plan::read_server_url(url));
   return urls;
 }
 
@@ -355,12 +421,8 @@ std::string find_location_error(const Settings& settings, const PlanSource& sour
   }
   if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
     return "--namespace, --kube-context and --kubeconfig require --statefulset";
-  // A run's arguments appear in its journal and its summary (I21).
-  if (std::ranges::any_of(split_urls(source.locations), url_has_credentials)) {
-    return "a URL must not contain credentials, which other local users could see.\nUse --user "
-           "with $NATS_PASSWORD, --system-user with $NATS_SYSTEM_PASSWORD, or $NATS_TOKEN.";
-  }
-  return {};
+  const auto urls = read_urls(source.locations);
+  return urls ? "" : urls.error().what;
 }
 
 LoadedPlan discover_servers(const Settings& settings,
@@ -377,7 +439,7 @@ LoadedPlan discover_servers(const Settings& settings,
 
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   const platform::FactCacheScope cached_facts;
-  auto discovered = discover::discover_cluster({.urls = split_urls(source.locations),
+  auto discovered = discover::discover_cluster({.urls = *read_urls(source.locations),
                                                 .search = source.search,
                                                 .auth = settings.auth,
                                                 .system_auth = settings.system,
@@ -453,20 +515,33 @@ PlanSource with_location(PlanSource source, const plan::Discovery& where) {
   return source;
 }
 
-// Discovers the nodes of a short plan, whose other keys have been read into `partial`.
+// Discovery and the checks work without credentials where they can, so they would hide a file that is
+// of no use, or report it as something else. Returns an exit code.
+int verify_credential_files(const Settings& settings, const std::optional<plan::PlanFile>& file) {
+  auto plan = file ? file->plan : plan::Plan();
+  override_credentials(plan, settings);
+  for (const auto& auth : {plan.auth,
+                           plan.system_auth.value_or(plan::Auth()),
+                           plan.probe.value_or(plan::Probe()).auth}) {
+    if (const auto usable = net::check_credential_files(auth); !usable)
+      return output::fail(usable.error(), run::kUsageError);
+  }
+  return run::kSuccess;
+}
+
+// Discovers the nodes of a short plan, whose other keys have been read.
 LoadedPlan complete_short_plan(const Settings& settings,
                                const PlanSource& source,
-                               plan::Plan partial,
+                               const plan::PlanFile& short_plan,
                                const fs::path& file) {
   const auto& name = source.locations.front();
-  const auto text = base::read_or_empty(name);
+  auto partial = short_plan.plan;
   override_credentials(partial, settings);
   auto with_credentials = settings;
   with_credentials.auth = partial.auth;
   with_credentials.system = partial.system_auth.value_or(plan::Auth());
 
-  auto located =
-      with_location(source, plan::parse_discovery(name, text).value_or(plan::Discovery()));
+  auto located = with_location(source, short_plan.discovery.value_or(plan::Discovery()));
   located.to = partial.release.version;
   located.binary = partial.release.binary;
   located.image = partial.release.image;
@@ -481,10 +556,11 @@ LoadedPlan complete_short_plan(const Settings& settings,
   release.via = partial.release.via;
   loaded.plan->auth = {};
   base::Problems problems;
-  loaded.plan = plan::complete_plan(name, text, *loaded.plan, problems);
+  loaded.plan = plan::complete_plan(name, short_plan.text, *loaded.plan, problems);
   print_problems(problems);
   if (!loaded.plan) return {.exit_code = run::kUsageError};
   override_credentials(*loaded.plan, settings);
+  loaded.has_absent_server = !loaded.missing.empty() || !loaded.down.empty();
   std::erase_if(loaded.missing,
                 [&](const auto& server) { return loaded.plan->excludes(server.name); });
   loaded.plan->release = std::move(release);
@@ -495,39 +571,69 @@ LoadedPlan complete_short_plan(const Settings& settings,
 }  // namespace
 
 LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, const fs::path& file) {
-  if (!source.is_file()) return discover_servers(settings, source, file);
-  auto loaded = read_plan_file(settings, source, NamedFiles::checked);
-  if (!loaded.plan) return loaded;
-  if (loaded.plan->nodes.empty()) return complete_short_plan(settings, source, *loaded.plan, file);
+  std::optional<plan::PlanFile> given;
+  int exit_code =
+      source.is_file() ? read_plan_into(given, settings, source, NamedFiles::checked) : 0;
+  if (exit_code == run::kSuccess) exit_code = verify_credential_files(settings, given);
+  if (exit_code != run::kSuccess) return {.exit_code = exit_code};
+  if (!given) return discover_servers(settings, source, file);
+  if (given->plan.nodes.empty()) return complete_short_plan(settings, source, *given, file);
   output::print_error(source.locations.front() + " already lists the servers");
   return {.exit_code = run::kUsageError};
 }
 
 namespace {
 
+Origins origins_of_names(const PlanSource& source, const std::optional<plan::PlanFile>& file) {
+  Origins origins;
+  for (const auto* key : {kKeepOnlineKey, kVerifyContentKey, kExclusionsKey}) {
+    if (file && file->locations.contains(key)) origins[key] = file->locations.origin(key);
+  }
+  if (!source.keep_online.empty()) origins[kKeepOnlineKey] = "--keep-online";
+  return origins;
+}
+
+// Returns the error for an image that no server would run, or an empty string.
+std::string find_unused_image(const plan::Plan& plan,
+                              const PlanSource& source,
+                              const std::optional<plan::PlanFile>& file) {
+  const auto uses_images = [](const plan::Node& node) {
+    return platform::traits_of(node.executor).uses_images;
+  };
+  if (std::ranges::any_of(plan.nodes, uses_images)) return {};
+  const std::string cause = ": none of these servers runs in a container; ";
+  if (!source.image.empty()) return "--image" + cause + "use --to or --binary";
+  if (!file || file->plan.release.image.empty()) return {};
+  return file->locations.origin("release.image") + cause + "remove the key";
+}
+
 LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
   const bool is_file = source.is_file();
-  auto loaded = is_file ? read_plan_file(settings, source, files) : LoadedPlan();
-  if (is_file && !loaded.plan) return loaded;
-  const bool has_target = is_file ? !loaded.plan->release.version.empty() : source.names_release();
+  std::optional<plan::PlanFile> file;
+  if (const int exit_code = is_file ? read_plan_into(file, settings, source, files) : 0)
+    return {.exit_code = exit_code};
+  const bool has_target = file ? !file->plan.release.version.empty() : source.names_release();
   if (source.needs_release && !has_target) return {.exit_code = report_missing_release(source)};
-  if (!is_file) {
-    loaded = discover_into(settings, source, {});
-  } else if (loaded.plan->nodes.empty()) {
-    loaded = complete_short_plan(settings, source, *loaded.plan, {});
-  }
+  if (const int exit_code =
+          files == NamedFiles::checked ? verify_credential_files(settings, file) : 0)
+    return {.exit_code = exit_code};
+  auto loaded = !file                      ? discover_into(settings, source, {})
+                : file->plan.nodes.empty() ? complete_short_plan(settings, source, *file, {})
+                                           : LoadedPlan{.plan = file->plan};
   if (!loaded.plan) return loaded;
+  loaded.origins = origins_of_names(source, file);
+  // A run saves the plan there, because the commands in its summary cannot read the pipe again.
+  if (source.is_pipe())
+    loaded.plan->file =
+        settings.state_dir / "clusters" / directory_name_of(*loaded.plan) / "plan.yaml";
 
   // A file that is not checked may exist only on the machine that performs the upgrade.
   if (const auto unpacked = unpack_binaries(*loaded.plan);
       !unpacked && (files == NamedFiles::checked || source.names_release()))
     return {.exit_code = output::fail(unpacked.error(), run::kUsageError)};
 
-  const auto uses_images = [](const plan::Node& node) {
-    return platform::traits_of(node.executor).uses_images;
-  };
-  if (!source.image.empty() && std::ranges::none_of(loaded.plan->nodes, uses_images)) {
-    output::print_error("--image: none of these servers runs in a container; use --to or --binary");
+  if (const auto error = find_unused_image(*loaded.plan, source, file); !error.empty()) {
+    output::print_error(error);
     return {.exit_code = run::kUsageError};
   }
 
@@ -535,11 +641,9 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
       is_file && files == NamedFiles::checked && temp && temp->node.line == 0)
     config::settle_temp_addresses(*loaded.plan);
 
-  if (auto streams = source.keep_online; !streams.empty()) {
-    if (streams == std::vector<std::string>{"all"}) streams = {"*"};
-    if (streams == std::vector<std::string>{"none"}) streams.clear();
-    loaded.plan->policy.jetstream.keep_online = std::move(streams);
-  }
+  if (!source.keep_online.empty())
+    loaded.plan->policy.jetstream.keep_online =
+        plan::read_streams(base::join(source.keep_online, ","));
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
 

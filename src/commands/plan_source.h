@@ -6,6 +6,7 @@
 #include "discover/server_discovery.h"
 #include "findings/finding.h"
 #include "plan/plan.h"
+#include "plan/plan_reader.h"
 #include "platform/discovery.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
@@ -59,10 +60,18 @@ struct PlanSource {
   std::optional<plan::Plan> recorded = {};  // replaces the discovery of a short plan
   bool needs_release = false;               // a missing target version is an error
 
-  bool is_file() const;
+  bool is_file() const;  // also true for a pipe
+  bool is_pipe() const;
 
   bool names_release() const { return !to.empty() || !binary.empty() || !image.empty(); }
 };
+
+// For each key whose names must match the cluster, the option or the position in the plan file that
+// has set it: "--keep-online", "plan.yaml:7:1: excluded_servers".
+using Origins = std::map<std::string, std::string>;
+inline constexpr const char* kKeepOnlineKey = "policy.jetstream.keep_online";
+inline constexpr const char* kVerifyContentKey = "policy.jetstream.verify_content";
+inline constexpr const char* kExclusionsKey = "excluded_servers";
 
 struct LoadedPlan {
   std::optional<plan::Plan> plan = {};  // absent after an error, which has been printed
@@ -72,10 +81,11 @@ struct LoadedPlan {
   std::vector<discover::MissingServer> missing = {};  // named, but neither found nor excluded
   bool is_discovered = false;                         // the nodes do not come from a file
   bool has_target = true;  // false if the plan restarts the servers only because it has no version
+  bool has_absent_server = false;  // discovery missed a server, even if the plan excludes it
+  Origins origins = {};
 };
 
-// Whether the files referenced by a plan must exist on this host.
-enum class NamedFiles { checked, unchecked };
+using plan::NamedFiles;
 
 // Reads the plan file or discovers a plan from the running cluster, and validates the plan. A
 // discovered plan is assigned a path in the state directory, where execute_run() later writes it. If

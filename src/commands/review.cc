@@ -19,6 +19,7 @@
 #include "commands/operations/recovery_restart.h"
 #include "commands/release_advice.h"
 #include "commands/unfinished_run.h"
+#include "commands/unmatched_names.h"
 #include "config/authentication_cost.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
@@ -517,31 +518,9 @@ Review review_cluster(const Session& session,
   return review;
 }
 
-namespace {
-
-// A mistyped pattern would let the intended stream go offline.
-base::Result<void> verify_keep_online(const Session& session, const Review& review) {
-  std::vector<std::string> unmatched;
-  for (const auto& pattern : session.source.keep_online) {
-    if (pattern == "all" || pattern == "none") continue;
-    const auto groups = cluster::shared_raft_groups(review.now);
-    const bool has_match = std::ranges::any_of(*groups, [&](const auto& entry) {
-      const auto& group = entry.second;
-      return plan::matches_asset({pattern}, group.account, group.stream, group.consumer);
-    });
-    if (!has_match) unmatched.push_back(pattern);
-  }
-  if (unmatched.empty()) return {};
-  return base::Error(base::ErrorCode::invalid,
-                     "--keep-online: no stream matches " + base::join(unmatched, ", ") +
-                         "; use STREAM, ACCOUNT/STREAM, ACCOUNT/*, all or none");
-}
-
-}  // namespace
-
 int verify_names(const Session& session, const Review& review) {
   auto verified = operation_for(review).verify_names(session, review);
-  if (verified) verified = verify_keep_online(session, review);
+  if (verified) verified = verify_names_match(session, review.now);
   if (verified) return run::kSuccess;
   return output::fail(session.settings.output, run::Reason::usage_error, verified.error().what);
 }

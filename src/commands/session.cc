@@ -131,7 +131,9 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   session->found_down = std::move(loaded.down);
   session->missing = std::move(loaded.missing);
   session->source = source;
-  session->has_plan_file = source.is_file() || source.of_run;
+  session->has_plan_file = (source.is_file() && !source.is_pipe()) || source.of_run;
+  session->has_absent_server = loaded.has_absent_server;
+  session->origins = std::move(loaded.origins);
   session->is_discovered = loaded.is_discovered;
   session->has_target = loaded.has_target;
   if (needs == Needs::monitoring) return {.session = std::move(session)};

@@ -37,12 +37,14 @@ class Session {
   platform::Executors& executors = *shared_executors_;  // members and the temporary node
   std::shared_ptr<cluster::Poller> poller;              // polls all nodes
   PlanSource source;                    // command-line options; empty for an existing run
-  bool has_plan_file = true;            // false if the options say where the servers are
+  bool has_plan_file = true;            // false for options or a pipe
   bool has_target = true;               // see LoadedPlan
   bool is_discovered = false;           // the nodes do not come from a file
   bool is_for_runbook = false;          // an operator performs the steps, at an unknown pace
   std::vector<std::string> found_down;  // servers that were down during discovery
   std::vector<discover::MissingServer> missing;  // see LoadedPlan
+  bool has_absent_server = false;                // see LoadedPlan
+  Origins origins;
   std::set<std::string> recovered;  // servers that the command has restarted in runs of their own
 
   Session(const Settings& options, plan::Plan initial_plan, std::shared_ptr<Target> target = {});

@@ -48,6 +48,17 @@ Result<plan::Node> parse_monitoring_url(std::string text) {
   return node;
 }
 
+// A TLS port answers plain HTTP with status 400. Source: Go net/http/server.go
+bool answers_plain_http(const plan::Address& address) {
+  net::HttpClient client({.host = address.host, .port = address.port, .max_response_bytes = 65536});
+  const auto status = client.request({.path = "/", .timeout = kPortProbeTimeout}).status;
+  return status != 0 && status != 400;
+}
+
+Error missing_tls_error(const plan::Address& address) {
+  return {ErrorCode::io, "the port does not use TLS; pass http://" + address.text()};
+}
+
 // Explains why a port does not serve monitoring, and suggests a remedy.
 Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
   const auto& address = node.monitor;
@@ -78,6 +89,7 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
   // Source: Go net/http/server.go
   if (!node.monitor_tls && response.body.find("HTTPS server") != std::string::npos)
     return {ErrorCode::io, "the port uses TLS; pass https://" + address.text()};
+  if (node.monitor_tls && answers_plain_http(address)) return missing_tls_error(address);
   return {ErrorCode::io,
           fmt::format("not a NATS monitoring endpoint: {}; pass the server's `http` address with "
                       "its `http_base_path`, by default {}",
@@ -189,7 +201,8 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const Ac
   if (!installation.command.empty()) {
     auto local = find_server_at({node.monitor}, installation, access, Trust::unconfirmed);
     if (local) local->installation = installation;
-    if (local && local->monitor) return local;
+    // An operator who asks for TLS must not silently get a plan without it.
+    if (local && local->monitor && (local->monitor_tls || !node.monitor_tls)) return local;
   }
   return explain_no_monitoring(node, server.error().what).in(node.monitor.text());
 }
@@ -198,7 +211,16 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     const std::vector<std::string>& urls, const Access& access) {
   constexpr std::size_t kMaxServers = 10'000;  // in practice, the timeout ends the request
   cluster::SystemAccount account({.servers = urls, .auth = access.auth});
-  TRY(account.verify());
+  if (auto verified = account.verify(); !verified) {
+    const auto address = address_in(urls.front());
+    if (verified.error().code != ErrorCode::timeout || !address || !answers_plain_http(*address))
+      return std::move(verified).error();
+    return Error(ErrorCode::io,
+                 fmt::format("{}: port {} is an HTTP port, not a client port; pass http://{}",
+                             urls.front(),
+                             address->port,
+                             address->text()));
+  }
 
   std::vector<DiscoveredServer> result;
   for (const auto& response : TRY(account.request_all("VARZ", base::Json::object(), kMaxServers))) {

@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "plan/source.h"
+#include "plan/values.h"
 
 #include <functional>
 #include <string>
@@ -22,18 +23,21 @@ struct Codec {
   std::function<base::Json(const V&, const fs::path& directory)> write;
 };
 
-Codec<std::string> text_value();
+using TextReader = std::function<base::Result<std::string>(std::string_view)>;  // see values.h
+
+// Returns a codec for a text that `reader` checks and normalizes, if it is set.
+Codec<std::string> text_value(const TextReader& reader = nullptr);
 Codec<std::string> argument_value();  // a command argument; must not start with '-'
+// Returns a codec for a list, which may also be written as for an option: "a, b".
+Codec<std::vector<std::string>> list_value(const TextReader& read_item = nullptr);
+// Returns a codec for a list whose items may contain commas. A scalar is a single item.
 Codec<std::vector<std::string>> texts_value();
-Codec<std::string> url_value();  // http or https, without a password
-// A leading ~ is expanded only on this machine, because a node's home directory is unknown.
-enum class PathOn { this_machine, node };
 // Returns a codec for a file path. Reading makes the path absolute. Writing makes it relative again
 // if it is inside the plan's directory.
 Codec<fs::path> path_value(PathOn host = PathOn::this_machine);
 Codec<Address> address_value();  // "host:port", {host: …, port: …}, or only the port
 Codec<base::nanoseconds> duration_value();
-Codec<std::uint64_t> size_value();  // bytes, as in a server config: "512MiB", "2G"
+Codec<std::uint64_t> size_value();  // bytes, more than 0
 Codec<int> number_value(int min, int max);
 Codec<bool> flag_value();
 
@@ -41,6 +45,23 @@ Codec<bool> flag_value();
 // are accepted.
 Codec<std::string> name_value();
 bool is_node_name(std::string_view text);
+
+// Reads an expanded scalar with `reader`. If that fails, reports the error and keeps `value`.
+template <class V, class Reader>
+void read_scalar(V& value, const base::Yaml& scalar, Reader reader) {
+  const auto text = scalar.text();
+  if (scalar.kind() != base::Yaml::Kind::scalar) return;
+  auto result = reader(text);
+  if (result) {
+    value = *std::move(result);
+  } else {
+    scalar.add_problem(result.error().what);
+  }
+}
+
+// Returns the JSON Schema with the other forms that the reader accepts: a variable for a scalar, a
+// text for a list, and no value for a list or a map.
+base::Json with_other_forms(base::Json schema);
 
 void add_choice_problem(const base::Yaml& yaml,
                         const std::string& text,
@@ -54,12 +75,13 @@ Codec<E> choice_value(std::vector<std::pair<std::string, E>> words) {
     names.push_back(name);
   return {base::Json::object({{"enum", base::Json(names)}}),
           [words, names](E& value, const base::Yaml& yaml, Source& source) {
-            const auto text = source.text(yaml);
+            const auto scalar = source.expanded(yaml);
+            const auto text = scalar.text();
             for (const auto& [name, candidate] : words) {
               if (name == text) value = candidate;
             }
             if (std::find(names.begin(), names.end(), text) == names.end())
-              add_choice_problem(yaml, text, names);
+              add_choice_problem(scalar, text, names);
           },
           [words](const E& value, const fs::path&) -> base::Json {
             for (const auto& [name, candidate] : words) {

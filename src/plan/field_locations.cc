@@ -17,4 +17,10 @@ base::Problem FieldLocations::problem(const std::string& path,
       file_, place.line, place.column, path.empty() ? what : path + ": " + what, std::move(hint)};
 }
 
+std::string FieldLocations::origin(const std::string& path) const {
+  auto at = problem(path, "");
+  at.what = path;
+  return at.text();
+}
+
 }  // namespace plan

@@ -22,6 +22,9 @@ class FieldLocations {
 
   bool contains(const std::string& path) const { return positions_.contains(path); }
 
+  // Returns the start of a message about the field: "plan.yaml:12:5: policy.accept".
+  std::string origin(const std::string& path) const;
+
   // Creates a validation error that points to the field at `path`. If that field is not in the
   // file, the error points to the nearest enclosing element.
   base::Problem problem(const std::string& path,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.h"
+#include "base/text_file.h"
 #include "plan/nats_context.h"
 #include "plan/plan_check.h"
 
@@ -34,6 +35,11 @@ class FileCheck {
     if (!error.empty()) add(path, error, hint);
   }
 
+  // A text file may also be a pipe.
+  void text_file(const std::string& path, const fs::path& text, const std::string& hint) {
+    if (!base::is_pipe(text)) file(path, text, hint);
+  }
+
   void binary(const std::string& path, const fs::path& file, const std::string& sha256) {
     if (file.empty()) return;
     const auto error = find_read_error(file);
@@ -66,11 +72,11 @@ class FileCheck {
 
 void check_auth_files(const Auth& auth, const std::string& where, FileCheck& check) {
   const std::string hint = "natsctl needs this file to connect to the servers";
-  check.file(where + ".password_file", auth.password.file, hint);
-  check.file(where + ".token_file", auth.token.file, hint);
-  check.file(where + ".nkey_file", auth.nkey.file, hint);
+  check.text_file(where + ".password_file", auth.password.file, hint);
+  check.text_file(where + ".token_file", auth.token.file, hint);
+  check.text_file(where + ".nkey_file", auth.nkey.file, hint);
   for (const auto& file : creds_files(auth))
-    check.file(where + ".creds", file, hint);
+    check.text_file(where + ".creds", file, hint);
   check.file(where + ".ca", auth.ca, hint);
   check.file(where + ".cert", auth.cert, hint);
   check.file(where + ".key", auth.key, hint);
@@ -100,7 +106,7 @@ base::Problems check_files(const Plan& plan, const FieldLocations& locations) {
 
   const fs::path playbook = plan.policy.playbook;
   if (playbook.is_absolute())
-    check.file("policy.playbook", playbook, "or specify the name of a built-in playbook");
+    check.text_file("policy.playbook", playbook, "or specify the name of a built-in playbook");
   return problems;
 }
 

@@ -89,7 +89,9 @@ void read_map(const MapSchema<T>& shape, T& value, const base::Yaml& yaml, Sourc
   base::YamlMap map(yaml);
   for (const auto& row : shape) {
     const auto field = row.need == Need::required ? map.required(row.name) : map.optional(row.name);
-    if (!field) continue;
+    // A list whose items are commented out keeps its default, whereas [] may turn a safeguard off.
+    if (!field || (field.kind() == base::Yaml::Kind::null && row.schema.find("items") != nullptr))
+      continue;
     const FieldScope inside(source, row.name);
     source.note(field);
     row.read(value, field, source);
@@ -112,7 +114,7 @@ base::Json map_schema(const MapSchema<T>& shape) {
   auto properties = base::Json::object();
   std::vector<std::string> required;
   for (const auto& row : shape) {
-    auto schema = row.schema;
+    auto schema = with_other_forms(row.schema);
     schema.set("description", row.description);
     properties.set(row.name, std::move(schema));
     if (row.need == Need::required) required.push_back(row.name);

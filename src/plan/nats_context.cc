@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/nats_context.h"
 
-#include "base/files.h"
 #include "base/json.h"
+#include "base/json_file.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_file.h"
+#include "base/values.h"
+#include "plan/values.h"
 
 #include <algorithm>
 #include <array>
@@ -74,6 +77,12 @@ class ContextFields {
       : json_(std::move(json)), file_(std::move(file)), environment_(environment) {}
 
   std::string text(std::string_view name) const { return json_[key_of(name)].text(); }
+
+  Result<void> require_text(std::string_view name) const {
+    if (const auto& value = json_[key_of(name)]; value.is_text() || value.is_null()) return {};
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: `{}` must be a string in quotes", file_.string(), name));
+  }
 
   Error unsupported(std::string_view what, std::string_view remedy) const {
     return {ErrorCode::invalid,
@@ -163,19 +172,18 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
                                            : "known contexts: " + base::join(names, ", ")));
   }
 
-  const auto text = TRY(base::read_file(file));
-  auto json = base::Json::parse(text);
-  if (!json) return std::move(json).error().in(file.string());
-  const ContextFields fields(*std::move(json), file, environment);
+  const ContextFields fields(
+      TRY(base::read_json_file(file, base::limits::kCredentials)), file, environment);
+  for (const auto* key : {"url", "user", "password", "token", "creds", "nkey", "ca", "cert", "key"})
+    TRY(fields.require_text(key));
   for (const auto& [name_of_field, remedy] : kUnsupportedFields) {
     if (!fields.text(name_of_field).empty())
       return fields.unsupported(fmt::format("`{}`", name_of_field), remedy);
   }
 
   NatsContext context;
-  for (const auto& piece : base::split(fields.text("url"), ',')) {
-    if (!base::trim(piece).empty()) context.urls.emplace_back(base::trim(piece));
-  }
+  for (const auto& url : base::read_list(fields.text("url")))
+    context.urls.push_back(with_lowercase_scheme(url));
   context.auth = TRY(read_auth(fields));
   context.inbox_prefix = fields.text("inbox_prefix");
   return context;
@@ -184,7 +192,8 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
 std::string selected_nats_context(const Environment& environment) {
   if (auto name = environment("NATS_CONTEXT").value_or(""); !name.empty()) return name;
   const auto file = context_directory(environment).parent_path() / "context.txt";
-  return std::string(base::trim(base::read_or_empty(file)));
+  const auto text = base::read_text_file(file, base::limits::kCredentials);
+  return text ? std::string(base::trim(*text)) : "";
 }
 
 bool has_credentials(const Auth& auth) {

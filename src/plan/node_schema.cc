@@ -114,8 +114,8 @@ Codec<ExecutorSpec> executor_value() {
   auto codec = map_value(executor_map());
   codec.schema.set("properties", [&] {
     auto properties = codec.schema["properties"];
-    auto type = properties["type"];
-    type.set("enum", base::Json(kTypes));
+    auto type = with_other_forms(base::Json::object({{"enum", base::Json(kTypes)}}));
+    type.set("description", properties["type"]["description"]);
     properties.set("type", type);
     return properties;
   }());
@@ -123,7 +123,7 @@ Codec<ExecutorSpec> executor_value() {
   const auto read = codec.read;
   codec.read = [read](ExecutorSpec& spec, const base::Yaml& yaml, Source& source) {
     const auto type = find_field(yaml, "type");
-    const auto word = type ? type.text() : spec.type;
+    const auto word = type ? source.text(type) : spec.type;
     if (base::contains(kTypes, word)) return read(spec, yaml, source);
     type.add_problem(
         fmt::format("unknown executor '{}'", word),
@@ -232,7 +232,8 @@ void fill_derived_fields(Node& node, const Source& source) {
 // Sets the variable {node}, which `defaults` may use.
 void set_node_variable(const base::Yaml& yaml, Source& source) {
   const auto name = find_field(yaml, "name");
-  source.variables.values["node"] = name.kind() == base::Yaml::Kind::scalar ? name.text() : "";
+  source.variables.values["node"] =
+      name.kind() == base::Yaml::Kind::scalar ? source.text(name) : "";
 }
 
 void require_host(const Node& node, const base::Yaml& yaml) {
@@ -247,7 +248,7 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
   read_map(node_map(), node, yaml, source);
   node.line = yaml.place().line;
 
-  if (yaml.kind() == base::Yaml::Kind::map) {
+  if (yaml.kind() == base::Yaml::Kind::map && !source.is_past_limit()) {
     for (const auto& row : node_map()) {
       if (row.need == Need::here_or_in_defaults &&
           !source.locations.contains(source.where + "." + row.name)) {

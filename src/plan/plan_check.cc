@@ -141,10 +141,10 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
 // Checks the keys of the release that depend on another key.
 void check_release(const Plan& plan, const FieldLocations& locations, Problems& problems) {
   const auto& release = plan.release;
-  for (const std::string key : {"release.binary", "release.sha256", "release.image"}) {
-    if (locations.contains(key) && !locations.contains("release.version"))
-      problems.push_back(locations.problem(key, "requires release.version", "add the version"));
-  }
+  if (locations.contains("release.sha256") && !locations.contains("release.version") &&
+      !locations.contains("release.binary"))
+    problems.push_back(locations.problem(
+        "release.sha256", "requires release.version or release.binary", "add one of them"));
   if (!release.image.empty() || (release.image_id.empty() && release.image_archive.empty())) return;
   problems.push_back(locations.problem(
       "release", "image_id and image_archive require image", "add image: NAME:TAG"));
@@ -274,6 +274,12 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
           locations.problem(key,
                             "cannot be combined with `discover`",
                             "to edit the nodes, write a complete plan with natsctl discover"));
+  }
+  for (const std::string key :
+       {"discover.namespace", "discover.kube_context", "discover.kubeconfig"}) {
+    if (locations.contains(key) && !locations.contains("discover.statefulset"))
+      problems.push_back(
+          locations.problem(key, "requires discover.statefulset", "add statefulset: NAME"));
   }
   const bool has_upgrades =
       std::any_of(plan.nodes.begin(), plan.nodes.end(), [&](const Node& node) {

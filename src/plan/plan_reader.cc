@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan_reader.h"
 
-#include "base/files.h"
+#include "base/text_file.h"
 #include "plan/plan_check.h"
 #include "plan/plan_schema.h"
 #include "plan/temp_node.h"
@@ -165,15 +165,17 @@ ReadPlan parse_plan_text(const fs::path& file,
                          const std::string& text,
                          base::Problems& problems,
                          const Environment& environment,
+                         base::YamlRules rules,
                          const Plan& discovered = {}) {
   ReadPlan result{std::nullopt, FieldLocations(file.string())};
-  const auto yaml = base::Yaml::read(file.string(), text, problems);
+  const auto yaml = base::Yaml::read(file.string(), text, problems, rules);
   if (!yaml || is_other_document(yaml)) return result;
   auto plan = discovered;
   if (plan.temp_node) plan.temp_node.emplace();
-  plan.file = fs::absolute(file).lexically_normal();
+  plan.file = fs::absolute(base::is_pipe(file) ? file.filename() : file).lexically_normal();
   Source source{plan.file.parent_path(), FieldLocations(file.string()), {{}, environment}, {}, ""};
   read_map(plan_map(), plan, yaml, source);
+  if (source.is_past_limit()) return result;
   if (!source.discovery && !source.locations.contains("nodes"))
     yaml.add_problem("missing key 'discover' or 'nodes'",
                      "for example discover: { ssh: [h1, h2, h3] }");
@@ -195,19 +197,13 @@ std::optional<Plan> parse_plan(const fs::path& file,
   return complete_plan(file, text, {}, problems, environment);
 }
 
-std::optional<Discovery> parse_discovery(const fs::path& file,
-                                         const std::string& text,
-                                         const Environment& environment) {
-  base::Problems problems;
-  return parse_plan_text(file, text, problems, environment).discovery;
-}
-
 std::optional<Plan> complete_plan(const fs::path& file,
                                   const std::string& text,
                                   const Plan& discovered,
                                   base::Problems& problems,
                                   const Environment& environment) {
-  auto result = parse_plan_text(file, text, problems, environment, discovered);
+  auto result =
+      parse_plan_text(file, text, problems, environment, base::YamlRules::saved, discovered);
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
   return std::move(result.plan);
@@ -216,14 +212,24 @@ std::optional<Plan> complete_plan(const fs::path& file,
 std::optional<Plan> read_plan(const fs::path& file,
                               base::Problems& problems,
                               const Environment& environment) {
-  const auto text = base::read_file(file);
+  auto read = read_plan_file(file, NamedFiles::checked, problems, environment);
+  return read ? std::optional(std::move(read->plan)) : std::nullopt;
+}
+
+std::optional<PlanFile> read_plan_file(const fs::path& file,
+                                       NamedFiles files,
+                                       base::Problems& problems,
+                                       const Environment& environment) {
+  auto text = base::read_text_file(file, base::limits::kYamlFile);
   if (!text) {
-    problems.push_back({"", 0, 0, text.error().what, "create a plan with natsctl discover"});
+    const bool is_missing = text.error().code == base::ErrorCode::not_found;
+    problems.push_back(
+        {"", 0, 0, text.error().what, is_missing ? "create a plan with natsctl discover" : ""});
     return std::nullopt;
   }
 
-  auto result = parse_plan_text(file, *text, problems, environment);
-  if (result.plan) {
+  auto result = parse_plan_text(file, *text, problems, environment, base::YamlRules::typed);
+  if (result.plan && files == NamedFiles::checked) {
     const auto read_problems = problems;
     for (auto& problem : check_files(*result.plan, result.locations)) {
       // Report one problem per location. A path with an unknown variable is also a missing file.
@@ -237,7 +243,10 @@ std::optional<Plan> read_plan(const fs::path& file,
 
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
-  return std::move(result.plan);
+  return PlanFile{*std::move(result.plan),
+                  *std::move(text),
+                  std::move(result.locations),
+                  std::move(result.discovery)};
 }
 
 base::Json plan_schema() {
@@ -248,6 +257,7 @@ base::Json plan_schema() {
   const auto map = map_schema(plan_map());
   for (const auto& [key, value] : map.fields())
     schema.set(key, value);
+  schema.set("patternProperties", base::Json::object({{"^x-", base::Json::object()}}));
   auto alternatives = base::Json::array();
   for (const std::string key : {"discover", "nodes"})
     alternatives.push(base::Json::object({{"required", base::Json(std::vector{key})}}));

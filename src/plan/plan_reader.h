@@ -22,19 +22,31 @@ std::optional<Plan> read_plan(const fs::path& file,
                               base::Problems& problems,
                               const Environment& environment = process_environment());
 
+// Whether the files referenced by a plan must exist on this host.
+enum class NamedFiles { checked, unchecked };
+
+struct PlanFile {
+  Plan plan;
+  std::string text;
+  FieldLocations locations;
+  std::optional<Discovery> discovery;  // where the servers of a short plan are
+};
+
+// Like read_plan(), but also returns what the plan was read from. `file` may be a pipe, whose relative
+// paths start at the working directory.
+std::optional<PlanFile> read_plan_file(const fs::path& file,
+                                       NamedFiles files,
+                                       base::Problems& problems,
+                                       const Environment& environment = process_environment());
+
 // Parses and validates the plan in `text`. On failure, returns nullopt and stores all errors in
-// `problems`. Unlike read_plan(), does not check the files that the plan refers to. `file` is only
+// `problems`. Unlike read_plan(), checks neither the files that the plan refers to nor for typing mistakes
+// (base::YamlRules), so it suits the plans that natsctl has saved. `file` is only
 // used to resolve relative paths and in error messages.
 std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,
                                const Environment& environment = process_environment());
-
-// Returns where the servers of the short plan in `text` are, or nullopt if it is not a short plan.
-// REQUIRES: parse_plan() accepts `text`.
-std::optional<Discovery> parse_discovery(const fs::path& file,
-                                         const std::string& text,
-                                         const Environment& environment = process_environment());
 
 // Returns `discovered` with the keys of the short plan in `text` applied. Variables are expanded
 // only in `text`, never in discovered values (invariant I30). Reports errors like parse_plan().

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan_schema.h"
 
+#include "base/limits.h"
 #include "base/text.h"
 #include "nats/version.h"
 
@@ -10,40 +11,43 @@ namespace plan {
 
 namespace {
 
-std::string read_version(const base::Yaml& yaml, Source& source) {
-  auto version = source.text(yaml);
-  if (version.starts_with('v')) version.erase(0, 1);
-  if (yaml.kind() == base::Yaml::Kind::scalar && !nats::Version::parse(version)) {
-    yaml.add_problem(fmt::format("invalid server version '{}'", version),
-                     "expected a version like 2.10.27");
-  }
-  return version;
-}
-
-// Defines the variable {release.version}.
+// Defines the variable {release.version}, unless natsctl has yet to look up the version.
 Codec<std::string> version_value() {
-  auto codec = text_value();
-  codec.read = [](std::string& value, const base::Yaml& yaml, Source& source) {
-    value = read_version(yaml, source);
-    source.variables.values["release.version"] = value;
+  auto codec = text_value(read_version);
+  codec.schema.set("type", base::Json::Array{"string", "number"});
+  codec.read = [read = codec.read](std::string& value, const base::Yaml& yaml, Source& source) {
+    read(value, yaml, source);
+    if (!read_version(value) || nats::Version::parse(value))
+      source.variables.values["release.version"] = value;
   };
   return codec;
 }
 
 Codec<std::vector<std::string>> versions_value() {
-  auto codec = texts_value();
-  codec.read = [](std::vector<std::string>& versions, const base::Yaml& yaml, Source& source) {
-    for (const auto& item : yaml.items())
-      versions.push_back(read_version(item, source));
+  auto codec = list_value();
+  codec.schema.set("items", version_value().schema);
+  codec.read = [read = codec.read](
+                   std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
+    read(value, yaml, source);
+    const auto versions = read_versions(value);
+    if (!versions) return yaml.add_problem(versions.error().what);
+    if (value.empty() && yaml.kind() == base::Yaml::Kind::scalar)
+      yaml.add_problem("the list is empty", "write none to upgrade directly");
+    value = *versions;
   };
   return codec;
+}
+
+base::Result<std::string> read_optional_mirror(std::string_view text) {
+  return text.empty() ? std::string() : read_mirror_url(text);
 }
 
 Codec<std::string> digest_value() {
   auto codec = text_value();
   codec.schema.set("pattern", "^[0-9a-fA-F]{64}$");
-  codec.read = [](std::string& value, const base::Yaml& yaml, Source& source) {
-    value = base::lower(source.text(yaml));
+  codec.read = [](std::string& value, const base::Yaml& written, Source& source) {
+    const auto yaml = source.expanded(written);
+    value = base::lower(yaml.text());
     const bool is_hex = value.find_first_not_of("0123456789abcdef") == std::string::npos;
     if (yaml.kind() == base::Yaml::Kind::scalar && (value.size() != 64 || !is_hex)) {
       yaml.add_problem(fmt::format("expected a SHA-256 checksum (64 hex digits), got {}",
@@ -83,12 +87,19 @@ Key<Plan> defaults_row() {
 const MapSchema<Discovery>& discovery_map() {
   using D = Discovery;
   static const MapSchema<D> shape{
-      key<D>("urls", &D::urls, texts_value(), "Monitoring or client URLs of one or more servers"),
-      key<D>("ssh", &D::hosts, texts_value(), "Hosts that run the servers or containers"),
+      key<D>("urls",
+             &D::urls,
+             list_value(read_server_url),
+             "Monitoring or client URLs of one or more servers"),
+      key<D>(
+          "ssh", &D::hosts, list_value(read_argument), "Hosts that run the servers or containers"),
       key<D>("ssh_config", &D::ssh_config, path_value(), "ssh config file; default ~/.ssh/config"),
       key<D>("sudo", &D::sudo, flag_value(), "Use sudo on the hosts"),
       key<D>("compose", &D::project, argument_value(), "Compose project that runs the servers"),
-      key<D>("containers", &D::containers, texts_value(), "Containers that run the servers"),
+      key<D>("containers",
+             &D::containers,
+             list_value(read_argument),
+             "Containers that run the servers"),
       key<D>("podman", &D::podman, flag_value(), "Use Podman instead of Docker"),
       key<D>("socket", &D::socket, path_value(PathOn::node), "Container runtime socket"),
       key<D>(
@@ -117,7 +128,11 @@ Codec<std::vector<Node>> nodes_value() {
   const auto codec = node_value();
   return {base::Json::object({{"type", "array"}, {"minItems", 1}, {"items", codec.schema}}),
           [codec](std::vector<Node>& nodes, const base::Yaml& yaml, Source& source) {
-            for (const auto& item : yaml.items()) {
+            const auto items = yaml.items();
+            if (items.size() > base::limits::kNodes.value)
+              return yaml.add_problem("the list exceeds " + base::limits::kNodes.text());
+            for (const auto& item : items) {
+              if (source.is_past_limit()) return;
               const FieldScope inside(source, fmt::format("[{}]", nodes.size()));
               source.note(item);
               codec.read(nodes.emplace_back(), item, source);
@@ -141,8 +156,8 @@ const MapSchema<Release>& release_map() {
       key<Release>("version",
                    &Release::version,
                    version_value(),
-                   "Version that every node runs after the upgrade; default: the version given "
-                   "with --to, or else the running version"),
+                   "Version that every node runs after the upgrade: 2.14.7, 2.14 or latest; "
+                   "default: that of --to, `binary` or `image`, or else the running version"),
       key<Release>("binary",
                    &Release::binary,
                    path_value(),
@@ -169,13 +184,13 @@ const MapSchema<Release>& release_map() {
           "Image archive created by `docker save`, for hosts without access to a registry"),
       key<Release>("mirror",
                    &Release::mirror,
-                   url_value(),
+                   text_value(read_optional_mirror),
                    "Mirror of https://github.com/nats-io/nats-server/releases/download for "
                    "downloads; default: $NATSCTL_RELEASE_MIRROR"),
       key<Release>("via",
                    &Release::via,
                    optional_value(versions_value()),
-                   "Intermediate versions to upgrade through; [] upgrades directly; default: a "
+                   "Intermediate versions to upgrade through; none upgrades directly; default: a "
                    "path that avoids known incompatibilities"),
   };
   return shape;
@@ -198,7 +213,7 @@ const MapSchema<Plan>& plan_map() {
           "nodes", &Plan::nodes, nodes_value(), "Servers in the cluster, instead of `discover`"),
       key<Plan>("excluded_servers",
                 &Plan::excluded_servers,
-                texts_value(),
+                list_value(),
                 "Names of servers that are not upgraded; CLUSTER/* excludes another cluster "
                 "entirely. Excluded servers listed in `nodes` are still monitored"),
       key<Plan>("temp_node",

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/values.h"
 #include "plan/plan_schema.h"
 
 namespace plan {
@@ -65,14 +66,23 @@ const MapSchema<Policy::Canary>& canary_map() {
   return shape;
 }
 
-// A list of patterns, or the word `all`.
+// A list of patterns, or the word `all` or `none`. A stream's name may have control characters.
 Codec<std::vector<std::string>> streams_value() {
-  auto codec = texts_value();
-  codec.schema.set("type", base::Json::Array{"array", "string"});
-  codec.read = [read = codec.read](
-                   std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
-    read(value, yaml, source);
-    if (yaml.kind() == base::Yaml::Kind::scalar && value.front() == "all") value = {"*"};
+  auto codec = list_value();
+  codec.read = [](std::vector<std::string>& value, const base::Yaml& yaml, Source& source) {
+    value.clear();
+    if (yaml.kind() != base::Yaml::Kind::scalar) {
+      for (const auto& item : source.list(yaml))
+        value.push_back(item.unchecked_text());
+      return;
+    }
+    read_scalar(value,
+                source.expanded(yaml),
+                [](const std::string& text) -> base::Result<std::vector<std::string>> {
+                  if (!base::read_list(text).empty()) return read_streams(text);
+                  return base::Error(base::ErrorCode::invalid,
+                                     "the list is empty; write all, none or the streams");
+                });
   };
   return codec;
 }
@@ -85,7 +95,7 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
           &JetStream::keep_online,
           optional_value(streams_value()),
           "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
-          "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] "
+          "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; none "
           "turns this off; default: those that a restart would erase, or take offline for "
           "more than about 5s, within the scaling budget"),
       key<JetStream>("keep_online_max_size",
@@ -119,7 +129,12 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
 Codec<std::string> playbook_value() {
   auto codec = text_value();
   codec.read = [](std::string& value, const base::Yaml& yaml, Source& source) {
-    value = resolve_playbook(source.text(yaml), source.directory);
+    read_scalar(
+        value, source.expanded(yaml), [&](const std::string& text) -> base::Result<std::string> {
+          return resolve_playbook(
+              TRY(read_path(text, PathOn::this_machine, source.variables.environment)),
+              source.directory);
+        });
   };
   return codec;
 }
@@ -183,7 +198,7 @@ const MapSchema<Policy>& policy_map() {
       key<Policy>(
           "accept",
           [](auto& policy) -> auto& { return policy.accept.entries; },
-          texts_value(),
+          list_value(),
           "Accepted risks, each as ID or ID:SUBJECT; natsctl check lists the risks"),
   };
   return shape;

@@ -20,12 +20,22 @@ struct Source {
   base::Yaml defaults;  // defaults that apply to every node
   std::string where;    // path of the current field: "nodes[1].executor"
   std::optional<Discovery> discovery = {};
+  std::size_t expanded_values = 0;
+  std::size_t expanded_bytes = 0;
 
-  // Returns the string value of `yaml`, with variables expanded.
-  std::string text(const base::Yaml& yaml) const;
+  // Returns the string value of `yaml`, with variables expanded. After an error, returns it as it is
+  // written, so that later checks do not report it as missing.
+  std::string text(const base::Yaml& yaml);
 
-  // Expands the variables in `text`, reporting errors at the position of `yaml`.
-  std::string expanded(const std::string& text, const base::Yaml& yaml) const;
+  // Returns a scalar with its variables expanded, or a missing value after an error. Returns any other
+  // value unchanged.
+  base::Yaml expanded(const base::Yaml& yaml);
+
+  // Returns the items of a list, or of a scalar with commas, each with its variables expanded.
+  std::vector<base::Yaml> list(const base::Yaml& yaml);
+
+  // Returns whether variables and `defaults` have expanded the plan past a limit, which is reported.
+  bool is_past_limit() const;
 
   // Records where the current field appears in the file, for use in later error messages.
   void note(const base::Yaml& yaml) { locations.note(where, yaml.place()); }

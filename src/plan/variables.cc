@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/variables.h"
 
+#include "base/limits.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -11,25 +12,26 @@ namespace plan {
 
 namespace {
 
-bool is_variable_name(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           c == '.';
-  });
+bool is_in_variable_name(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+         c == '.';
 }
 
 // Returns the word in "{word}" at the start of `text`; empty if there is none.
 std::string_view braced_word(std::string_view text) {
   if (!text.starts_with('{')) return {};
-  const auto end = text.find('}');
-  if (end == std::string_view::npos) return {};
-  const auto word = text.substr(1, end - 1);
-  return is_variable_name(word) ? word : std::string_view();
+  const auto* end = std::find_if_not(text.begin() + 1, text.end(), is_in_variable_name);
+  return end != text.end() && *end == '}' ? std::string_view(text.begin() + 1, end)
+                                          : std::string_view();
 }
 
 base::Result<std::string> look_up_variable(const std::string& name, const Variables& variables) {
   const auto at = variables.values.find(name);
   if (at != variables.values.end()) return at->second;
+  if (name == "release.version")
+    return base::Error(
+        base::ErrorCode::invalid,
+        "{release.version} requires a full version in release.version, such as 2.14.7");
   std::vector<std::string> known;
   for (const auto& [word, value] : variables.values)
     known.push_back("{" + word + "}");
@@ -45,7 +47,8 @@ base::Result<std::string> look_up_variable(const std::string& name, const Variab
 
 base::Result<std::string> expand(std::string_view text, const Variables& variables) {
   std::string result;
-  while (!text.empty()) {
+  // The caller reports the limit.
+  while (!text.empty() && result.size() <= base::limits::kYamlText.value) {
     if (text.starts_with("$${")) {
       const auto end = std::min(text.find('}'), text.size() - 1);
       result += text.substr(1, end);
@@ -73,7 +76,8 @@ base::Result<std::string> expand(std::string_view text, const Variables& variabl
       text.remove_prefix(name.size() + 2);
     } else {
       // Skips both characters of an unexpanded "${", so that its brace is not parsed as {name}.
-      const std::size_t taken = text.starts_with("${") ? 2 : 1;
+      const std::size_t taken =
+          text.starts_with("${") ? 2 : std::min(text.find_first_of("${", 1), text.size());
       result += text.substr(0, taken);
       text.remove_prefix(taken);
     }

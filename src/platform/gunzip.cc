@@ -6,7 +6,7 @@
 
 namespace platform {
 
-std::string gunzip(const std::string& archive, std::size_t max_size) {
+base::Result<std::string> gunzip(const std::string& archive, const base::limits::Limit& limit) {
   constexpr int kGzipFormat = 16;
   z_stream stream{};
   stream.next_in = reinterpret_cast<const Bytef*>(archive.data());
@@ -14,14 +14,21 @@ std::string gunzip(const std::string& archive, std::size_t max_size) {
   std::string text;
   std::string buffer(256 * 1024, '\0');
   int status = inflateInit2(&stream, MAX_WBITS + kGzipFormat);
-  while (status == Z_OK && text.size() <= max_size) {
+  bool fits = true;
+  while (status == Z_OK && fits) {
     stream.next_out = reinterpret_cast<Bytef*>(buffer.data());
     stream.avail_out = static_cast<uInt>(buffer.size());
     status = ::inflate(&stream, Z_NO_FLUSH);
-    text.append(buffer, 0, buffer.size() - stream.avail_out);
+    const auto size = buffer.size() - stream.avail_out;
+    fits = text.size() + size <= limit.value;
+    if (fits) text.append(buffer, 0, size);
   }
   ::inflateEnd(&stream);
-  if (status != Z_STREAM_END) return {};
+  if (!fits)
+    return base::Error(base::ErrorCode::invalid,
+                       "the archive unpacks to more than " + limit.text());
+  if (status != Z_STREAM_END)
+    return base::Error(base::ErrorCode::invalid, "the archive is damaged; copy it again");
   return text;
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstddef>
+#include "base/limits.h"
+#include "base/result.h"
+
 #include <string>
 
 namespace platform {
 
-// Decompresses gzip data. Returns an empty string if the data is corrupt or too large. `max_size`
-// is checked between 256 KiB chunks, so the result may exceed it by up to one chunk.
-std::string gunzip(const std::string& archive, std::size_t max_size);
+// Decompresses gzip data. The error says whether the data is damaged or larger than `limit`.
+base::Result<std::string> gunzip(const std::string& archive, const base::limits::Limit& limit);
 
 }  // namespace platform

@@ -2,10 +2,11 @@
 #include "playbook/playbook_reader.h"
 
 #include "base/contains.h"
-#include "base/files.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/yaml.h"
 #include "plan/variables.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 
@@ -72,9 +73,18 @@ class Reader {
     base::Problems ignored;  // a test verifies these gates
     read_gates(
         base::Yaml::read("playbooks/common/gates.yaml", std::string(common_gates()), ignored));
+    unused_gates_.clear();
   }
 
   const Gate& gate(const std::string& name) const { return playbook_.gates.at(name); }
+
+  // Such a gate is often a misspelled override of a common one.
+  void report_unused_gates() const {
+    for (const auto& [name, field] : unused_gates_) {
+      field.add_problem(fmt::format("no step uses the gate '{}'", name),
+                        "add it to a step, correct its name, or remove it");
+    }
+  }
 
   Playbook read(const base::Yaml& yaml) {
     base::YamlMap map(yaml);
@@ -128,12 +138,14 @@ class Reader {
     for (const auto& [name, field] : yaml.fields()) {
       const auto [at, is_new] = playbook_.gates.try_emplace(name, Gate{.name = name});
       auto& gate = at->second;
+      if (is_new) unused_gates_.emplace(name, field);
       base::YamlMap map(field);
       if (const auto all = is_new ? map.required("all") : map.optional("all")) {
         gate.conditions.clear();
         for (const auto& item : all.items())
           gate.conditions.push_back(read_condition(item));
-        if (all.kind() == base::Yaml::Kind::list && gate.conditions.empty()) {
+        if ((all.kind() == base::Yaml::Kind::list || all.kind() == base::Yaml::Kind::null) &&
+            gate.conditions.empty()) {
           all.add_problem("a gate requires at least one condition");
         }
       }
@@ -166,6 +178,8 @@ class Reader {
       if (fields.size() == 1 && fields.front().first == "each-node") {
         Phase phase{.steps = {}, .each_node = true};
         read_list(fields.front().second, Position::each_node, phase.steps);
+        if (fields.front().second.items().empty())
+          fields.front().second.add_problem("each-node requires at least one step");
         playbook_.phases.push_back(std::move(phase));
       } else if (auto step = read_step(item, Position::cluster)) {
         playbook_.phases.push_back({{*std::move(step)}, false});
@@ -174,7 +188,7 @@ class Reader {
   }
 
   // Reads "restart-node" or "restart-node: { gate: node-healthy }".
-  std::optional<StepTemplate> read_step(const base::Yaml& item, Position position) const {
+  std::optional<StepTemplate> read_step(const base::Yaml& item, Position position) {
     StepTemplate step;
     base::Yaml settings;
     if (item.kind() == base::Yaml::Kind::map) {
@@ -218,14 +232,29 @@ class Reader {
     }
   }
 
-  void read_settings(const base::Yaml& yaml, StepTemplate& step) const {
+  void report_unknown_gate(const base::Yaml& gate) {
+    if (++unknown_gates_ > base::kMaxProblemsPerFile) return;  // each suggestion compares all names
+    std::vector<std::string> known;
+    for (const auto& [name, unused] : playbook_.gates)
+      known.push_back(name);
+    report_unknown(gate, "gate", gate.text(), known);
+  }
+
+  // Checks now what the action would otherwise ignore, or reject in the middle of a run.
+  static std::string read_argument(const std::string& name, const base::Yaml& value) {
+    if (name == kOnlyFor) expect_constant(value, kSystemAccount);
+    if (name == kIf) expect_constant(value, "required");
+    if (name != "for" && name != "interval" && name != "timeout") return value.text();
+    const auto duration = value.duration();
+    return base::parse_duration(value.text()) ? value.text() : base::format_go_duration(duration);
+  }
+
+  void read_settings(const base::Yaml& yaml, StepTemplate& step) {
     base::YamlMap map(yaml);
     if (const auto gate = map.optional("gate")) {
       step.gate = gate.text();
-      std::vector<std::string> known;
-      for (const auto& [name, unused] : playbook_.gates)
-        known.push_back(name);
-      if (!playbook_.gates.contains(step.gate)) report_unknown(gate, "gate", step.gate, known);
+      unused_gates_.erase(step.gate);
+      if (!playbook_.gates.contains(step.gate)) report_unknown_gate(gate);
     }
 
     if (const auto when = map.optional("when")) {
@@ -237,7 +266,7 @@ class Reader {
     for (const auto& argument : step.type().arguments) {
       const auto value = map.optional(argument);
       if (!value) continue;
-      step.args[argument] = value.text();
+      step.args[argument] = read_argument(argument, value);
       if (step.type().maintains_host) continue;  // the action substitutes its own placeholders
       const auto expanded =
           plan::expand(step.args[argument], {{{"node", ""}, {"release.version", ""}}, nullptr});
@@ -250,6 +279,8 @@ class Reader {
 
   const Words& conditions_;
   Playbook playbook_;
+  std::map<std::string, base::Yaml> unused_gates_;  // those that the file adds
+  std::size_t unknown_gates_ = 0;
 };
 
 }  // namespace
@@ -276,9 +307,11 @@ std::optional<Playbook> parse_playbook(const std::string& file,
                                        const Words& conditions,
                                        base::Problems& problems) {
   const auto before = problems.size();
-  const auto yaml = base::Yaml::read(file, text, problems);
+  const auto yaml = base::Yaml::read(file, text, problems, base::YamlRules::typed);
   if (!yaml) return std::nullopt;
-  auto playbook = Reader(conditions).read(yaml);
+  Reader reader(conditions);
+  auto playbook = reader.read(yaml);
+  if (problems.size() == before) reader.report_unused_gates();  // a faulty step may have used one
   if (problems.size() > before) return std::nullopt;
   return playbook;
 }
@@ -308,7 +341,7 @@ std::optional<Playbook> load_playbook(const std::string& name_or_file,
     return std::nullopt;
   }
 
-  const auto text = base::read_file(name_or_file);
+  const auto text = base::read_text_file(name_or_file, base::limits::kYamlFile);
   if (!text) {
     problems.push_back({"", 0, 0, text.error().what, "specified by --playbook or policy.playbook"});
     return std::nullopt;

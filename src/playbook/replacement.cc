@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "base/values.h"
 
 #include <algorithm>
 
@@ -12,12 +13,6 @@ namespace {
 
 constexpr const char* kSuccessorArgument = "successor";
 constexpr const char* kAheadArgument = "ahead";
-
-std::vector<std::string> split_names(const std::string& names) {
-  auto list = base::split(names, ',');
-  std::erase(list, "");
-  return list;
-}
 
 }  // namespace
 
@@ -32,7 +27,7 @@ std::string Replacement::names() const {
 }
 
 void set_leaving_servers(Replacement& replacement, const std::string& names) {
-  auto list = split_names(names);
+  auto list = base::read_list(names);
   // Sort Pods by descending ordinal. Their names are otherwise identical.
   std::ranges::sort(
       list, std::greater(), [](const auto& name) { return std::pair(name.size(), name); });
@@ -58,7 +53,7 @@ void add_arguments(Playbook& playbook, const Replacement& replacement) {
 Replacement replacement_of(const Step& step) {
   return {step.argument(kLeaving),
           step.argument(kSuccessorArgument),
-          split_names(step.argument(kAheadArgument))};
+          base::read_list(step.argument(kAheadArgument))};
 }
 
 Replacement replacement_of(const Steps& steps) {

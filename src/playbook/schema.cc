@@ -92,6 +92,7 @@ Json playbook_schema(const Words& conditions) {
        {"description", "The steps of a cluster operation, their order and their health checks"},
        {"type", "object"},
        {"additionalProperties", false},
+       {"patternProperties", Json::object({{"^x-", Json::object()}})},
        {"required", Json::Array{"apiVersion", "kind", "name", "steps"}},
        {"properties", properties},
        {"$defs", Json::object({{"step", step_schema()}})}});

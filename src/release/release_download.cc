@@ -9,11 +9,14 @@
 #include "base/shell.h"
 #include "base/tar.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/units.h"
 #include "net/download.h"
+#include "plan/values.h"
 #include "platform/go_arch.h"
 #include "platform/gunzip.h"
 #include "platform/version_line.h"
+#include "release/checksums.h"
 
 #include <algorithm>
 #include <array>
@@ -45,8 +48,6 @@ constexpr const char* kChecksums = "SHA256SUMS";
 // Source: gitprotocol-http(5).
 constexpr const char* kOfficialTags =
     "https://github.com/nats-io/nats-server.git/info/refs?service=git-upload-pack";
-constexpr std::size_t kMaxList = 32 * 1024 * 1024;
-constexpr std::size_t kMaxArchive = 256 * 1024 * 1024;  // nats-server 2.14: 7 MB, unpacked 20 MB
 constexpr std::chrono::seconds kProgressInterval(5);
 
 fs::path cache_directory() {
@@ -83,29 +84,14 @@ bool is_version(const std::string& version) {
          });
 }
 
-// Returns the digest of a file in the output of sha256sum; empty if it is not listed.
-std::string digest_in(const std::string& checksums, const std::string& file) {
-  for (const auto& line : base::split(checksums, '\n')) {
-    const auto text = base::trim(line);
-    const auto space = text.find(' ');
-    if (space == std::string_view::npos) continue;
-    auto name = base::trim(text.substr(space));
-    if (name.starts_with('*')) name.remove_prefix(1);  // sha256sum's marker for binary mode
-    if (name == file) return base::lower(text.substr(0, space));
-  }
-  return {};
-}
-
 // Returns the platforms of the archives in SHA256SUMS: "linux-amd64, linux-arm64".
-std::string platforms_in(const std::string& checksums, const std::string& tag) {
+std::string platforms_in(const Checksums& checksums, const std::string& tag) {
   const auto prefix = fmt::format("nats-server-{}-", tag);
   const std::string suffix = ".tar.gz";
   std::vector<std::string> platforms;
-  for (const auto& line : base::split(checksums, '\n')) {
-    const auto at = line.find(prefix);
-    const auto end = line.find(suffix);
-    if (at == std::string::npos || end == std::string::npos) continue;
-    platforms.push_back(line.substr(at + prefix.size(), end - at - prefix.size()));
+  for (const auto& [name, digest] : checksums) {
+    if (name.starts_with(prefix) && name.ends_with(suffix))
+      platforms.push_back(name.substr(prefix.size(), name.size() - prefix.size() - suffix.size()));
   }
   return base::join(platforms, ", ");
 }
@@ -114,7 +100,6 @@ bool may_use_plain_http(const DownloadOptions& options) {
   return options.allows_plain_http || !options.sha256.empty();
 }
 
-// Returns the base URL of the releases, without a final slash.
 // Returns the versions of all words like v2.14.7. In git's list of references, only tags count: a
 // branch such as release/v2.14.8 exists weeks before its release.
 std::vector<nats::Version> tags_in(const std::string& text) {
@@ -149,8 +134,7 @@ Result<void> store(const fs::path& file,
 // Returns the binary in an official archive of any version and platform.
 Result<base::TarFile> find_binary_in(const std::string& archive) {
   static const std::regex path("nats-server-v[0-9][0-9A-Za-z.+_-]*/nats-server");
-  const auto tar = platform::gunzip(archive, kMaxArchive);
-  if (tar.empty()) return Error(ErrorCode::invalid, "the archive is damaged; copy it again");
+  const auto tar = TRY(platform::gunzip(archive, base::limits::kArchive));
   auto binary =
       base::read_tar(tar, [](const std::string& name) { return std::regex_match(name, path); });
   if (binary && binary->link.empty()) return binary;
@@ -208,9 +192,11 @@ class Fetch {
   }
 
   std::optional<std::string> cached_archive() const {
-    const auto checksums = base::read_file(files_.directory / kChecksums);
-    auto archive = base::read_file(files_.directory / files_.archive);
-    if (!checksums || !archive || base::sha256(*archive) != digest_in(*checksums, files_.archive))
+    const auto text =
+        base::read_file_up_to(files_.directory / kChecksums, base::limits::kChecksums);
+    auto checksums = parse_checksums(text ? *text : "");
+    auto archive = base::read_file_up_to(files_.directory / files_.archive, base::limits::kArchive);
+    if (!checksums || !archive || base::sha256(*archive) != (*checksums)[files_.archive])
       return std::nullopt;
     return *std::move(archive);
   }
@@ -219,19 +205,21 @@ class Fetch {
     return fmt::format("{}/{}/{}", base_url_, files_.tag, file);
   }
 
-  Result<std::string> get(const std::string& file) const {
+  Result<std::string> get(const std::string& file, const base::limits::Limit& limit) const {
     base::Clock* const clock = &base::current_clock();
     auto last = clock->now();
     const auto progress = [&](std::uint64_t received, std::uint64_t total) {
       if (options_.on_progress && clock->now() - last >= kProgressInterval) {
         last = clock->now();
-        options_.on_progress(fmt::format(
-            "{}: {} of {}", file, base::format_bytes(received), base::format_bytes(total)));
+        options_.on_progress(fmt::format("{}: {}{}",
+                                         file,
+                                         base::format_bytes(received),
+                                         total == 0 ? "" : " of " + base::format_bytes(total)));
       }
     };
 
     auto fetched = net::download({.url = url(file),
-                                  .max_bytes = kMaxArchive,
+                                  .max_bytes = limit.value,
                                   .allows_plain_http = may_use_plain_http(options_),
                                   .on_progress = progress});
     if (!fetched && fetched.error().code == ErrorCode::refused) return fetched.error();
@@ -256,22 +244,29 @@ class Fetch {
     return std::move(response.body);
   }
 
+  Result<std::string> digest_of_archive(const std::string& text) const {
+    const auto checksums = parse_checksums(text);
+    if (!checksums)
+      return download_error(ErrorCode::protocol, url(kChecksums) + ": " + checksums.error().what);
+    if (checksums->contains(files_.archive)) return checksums->at(files_.archive);
+    const auto platforms = platforms_in(*checksums, files_.tag);
+    return download_error(
+        ErrorCode::not_found,
+        fmt::format("{} lists no archive {}",
+                    url(kChecksums),
+                    platforms.empty() ? "of this version, but " + checksums->begin()->first
+                                      : "for this platform, only for " + platforms));
+  }
+
   Result<ReleaseBinary> download() const {
     if (options_.on_progress) {
       options_.on_progress(fmt::format(
           "downloading nats-server {} for {} from {}", version_, platform_.text(), url("")));
     }
 
-    const auto checksums = TRY(get(kChecksums));
-    const auto expected = digest_in(checksums, files_.archive);
-    if (expected.empty()) {
-      return download_error(ErrorCode::not_found,
-                            fmt::format("{} lists no archive for this platform, only for {}",
-                                        url(kChecksums),
-                                        platforms_in(checksums, files_.tag)));
-    }
-
-    const auto archive = TRY(get(files_.archive));
+    const auto checksums = TRY(get(kChecksums, base::limits::kChecksums));
+    const auto expected = TRY(digest_of_archive(checksums));
+    const auto archive = TRY(get(files_.archive, base::limits::kArchive));
     if (const auto digest = base::sha256(archive); digest != expected) {
       return download_error(ErrorCode::invalid,
                             fmt::format("the SHA-256 checksum of {} is {}, but {} lists {}, so the "
@@ -290,9 +285,11 @@ class Fetch {
 
   Result<ReleaseBinary> unpack(const std::string& archive) const {
     const auto binary = find_binary_in(archive);
-    if (!binary || binary->name != files_.binary)
+    if (!binary || binary->name != files_.binary) {
       return download_error(ErrorCode::protocol,
-                            url(files_.archive) + " does not contain " + files_.binary);
+                            url(files_.archive) + " does not contain " + files_.binary +
+                                (binary ? "" : ": " + binary.error().what));
+    }
 
     const auto digest = base::sha256(binary->text);
     if (!is_wanted(digest)) {
@@ -337,13 +334,15 @@ class Fetch {
 }  // namespace
 
 Result<std::string> base_url_of(const DownloadOptions& options) {
-  auto url = options.mirror.empty() ? base::environment_variable("NATSCTL_RELEASE_MIRROR")
-                                    : options.mirror;
-  if (url.empty()) url = kOfficialReleases;
-  while (url.ends_with('/'))
-    url.pop_back();
-  if (url.substr(0, url.find('/', url.find("://") + 3)).find('@') != std::string::npos)
-    return Error(ErrorCode::invalid, "the mirror URL must not contain a password");
+  const bool uses_variable = options.mirror.empty();
+  const auto mirror =
+      uses_variable ? base::environment_variable("NATSCTL_RELEASE_MIRROR") : options.mirror;
+  if (mirror.empty()) return std::string(kOfficialReleases);
+  auto url = plan::read_mirror_url(mirror);
+  if (!url)
+    return std::move(url).error().in(uses_variable ? "$NATSCTL_RELEASE_MIRROR" : "the mirror");
+  while (url->ends_with('/'))
+    url->pop_back();
   return url;
 }
 
@@ -375,7 +374,7 @@ Result<SuppliedBinary> open_supplied_binary(const fs::path& file, const std::str
     return SuppliedBinary{fs::absolute(file), sha256};
   }
 
-  const auto archive = TRY(base::read_file(file));
+  const auto archive = TRY(base::read_file_up_to(file, base::limits::kArchive));
   const auto binary = find_binary_in(archive);
   if (!binary) return invalid(binary.error().what);
   const auto digest = base::sha256(binary->text);
@@ -399,7 +398,8 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
   const auto url = base_url == kOfficialReleases ? kOfficialTags : base_url + "/";
   if (options.on_progress)
     options.on_progress("looking up the releases at " + url.substr(0, url.find(".git/")));
-  const auto list = net::download({.url = url, .max_bytes = kMaxList, .allows_plain_http = true});
+  const auto list = net::download(
+      {.url = url, .max_bytes = base::limits::kReleaseList.value, .allows_plain_http = true});
   if (!list) {
     const bool is_canceled = list.error().code == ErrorCode::canceled;
     return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
@@ -412,14 +412,9 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
 }
 
 Result<std::string> resolve_version(const std::string& name, const DownloadOptions& options) {
-  if (const auto version = nats::Version::parse(name)) return version->text();
-  const auto series = nats::Version::parse(name + ".0");
-  if (!series && name != "latest") {
-    return Error(
-        ErrorCode::invalid,
-        fmt::format("'{}' is not a version; expected a value such as 2.14.7, 2.14 or latest",
-                    name));
-  }
+  const auto wanted = TRY(plan::read_version(name));
+  if (nats::Version::parse(wanted)) return wanted;
+  const auto series = nats::Version::parse(wanted + ".0");
 
   auto listed = list_releases(options);
   if (!listed && listed.error().code == ErrorCode::io)
@@ -431,7 +426,7 @@ Result<std::string> resolve_version(const std::string& name, const DownloadOptio
   if (last != available.rend()) return last->text();
   return Error(
       ErrorCode::not_found,
-      fmt::format("there is no release {}.x; the newest is {}", name, available.back().text()));
+      fmt::format("there is no release {}.x; the newest is {}", wanted, available.back().text()));
 }
 
 Result<fs::path> cache_directory_of(const std::string& version, const DownloadOptions& options) {

@@ -32,17 +32,8 @@ std::size_t start_of(const std::string& text) {
 }
 
 // Returns the value of a key, including keys merged in with `<<`.
-Yaml merged_field(const Yaml& map, const std::string& name, int depth = 0) {
-  if (map.kind() != Yaml::Kind::map || depth > kMaxReferences) return {};
-  std::vector<Yaml> merged;
-  for (const auto& [key, value] : map.fields()) {
-    if (key == name) return value;
-    if (key == "<<") merged = value.kind() == Yaml::Kind::list ? value.items() : std::vector{value};
-  }
-  for (const auto& other : merged) {
-    if (auto value = merged_field(other, name, depth + 1)) return value;
-  }
-  return {};
+Yaml merged_field(const Yaml& map, const std::string& name) {
+  return base::YamlMap(map).optional(name);
 }
 
 // Returns the offset of the scalar that belongs to the key at `key`, or npos.
@@ -149,8 +140,9 @@ class ImageSearch {
   Result<const File*> load(const plan::fs::path& path) {
     if (const auto known = files_.find(path); known != files_.end()) return &known->second;
     const auto text = TRY(input_.read(path));
+    problems_.clear();
     const auto documents = Yaml::read_all(path.string(), text, problems_);
-    if (documents.empty()) return Error(ErrorCode::invalid, path.string() + " is not valid YAML");
+    if (documents.empty()) return Error(ErrorCode::invalid, problems_.front().text());
     return &files_.emplace(path, File{text, documents}).first->second;
   }
 

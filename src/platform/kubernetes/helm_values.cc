@@ -13,8 +13,6 @@ namespace {
 
 using base::Json;
 
-constexpr std::size_t kMaxHelmReleaseSize = 64UL * 1024 * 1024;
-
 // The values of an image, such as those below container.image.
 struct ImageValues {
   std::string path;  // "container.image."
@@ -68,7 +66,8 @@ Json read_helm_release(Kubectl& kubectl, const StatefulSet& set) {
   // The release is base64-encoded twice: by Helm and by Kubernetes.
   const auto stored = base::from_base64(secrets->items().front()["data"]["release"].text());
   const auto archive = stored ? base::from_base64(*stored) : stored;
-  const auto release = Json::parse(archive ? gunzip(*archive, kMaxHelmReleaseSize) : "");
+  const auto text = gunzip(archive ? *archive : "", base::limits::kKubernetesReply);
+  const auto release = Json::parse(text ? *text : "");
   return release ? *release : Json();
 }
 

@@ -3,6 +3,7 @@
 // The references in docs/reference are generated from natsctl's tables. `make generate` rewrites them.
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/limits.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "cli/command.h"
@@ -76,7 +77,9 @@ std::string value_of(const Json& schema) {
   if (schema.find("const")) return "`" + schema["const"].text() + "`";
   if (schema.find("enum")) return "`" + base::join(schema["enum"].texts(), "`, `") + "`";
   if (schema.find("anyOf")) return value_of(schema["anyOf"].items().front());
-  return schema["type"].text() == "array" ? "list" : schema["type"].text("string");
+  const auto& types = schema["type"];
+  const auto type = (types.is_array() ? types.items().front() : types).text("string");
+  return type == "array" ? "list" : type;
 }
 
 // Describes a map, and then the maps in it.
@@ -304,13 +307,19 @@ TEST_SUITE("manual") {
 
   TEST_CASE("the reference of plan keys is current") {
     std::set<std::string> done;
-    check_reference(
-        "plan.md",
-        "# Plan keys\n\nPaths are relative to the plan file, and those on this machine may start "
-        "with `~/`. A value may contain "
-        "environment variables as `${VARIABLE}`, and node values may contain `{node}`.\n"
-        "To use them literally, write `$${VARIABLE}` and `{{node}}`.\n" +
-            plan_sections("", plan::plan_schema(), done));
+    check_reference("plan.md",
+                    "# Plan keys\n\n[Files and values](files.md) describes how to write paths, "
+                    "lists, durations, sizes and variables.\n" +
+                        plan_sections("", plan::plan_schema(), done));
+  }
+
+  TEST_CASE("the reference of limits is current") {
+    std::string text =
+        "# Input limits\n\nnatsctl refuses an input that exceeds its limit, and names both. The "
+        "limits cannot be changed.\n\n| Input | Limit |\n|---|--:|\n";
+    for (const auto& limit : base::limits::kAll)
+      text += fmt::format("| {} | {} |\n", limit.subject, limit.amount());
+    check_reference("limits.md", text);
   }
 
   TEST_CASE("the reference of findings is current") {

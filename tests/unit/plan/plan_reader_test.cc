@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan_writer.h"
 #include "tests/support/plan_fixture.h"
+#include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
@@ -278,15 +279,22 @@ TEST_SUITE("plan: short plans") {
     const auto [plan, problems] = read(kShort + "hooks: { after_node: 'echo {release.version}' }");
     REQUIRE_MESSAGE(plan, problems);
     CHECK(plan->release.version.empty());
-    const auto where = plan::parse_discovery("/cluster/plan.yaml", kShort);
+    const support::TempDir dir;
+    const auto discovery_in = [&](const std::string& text) {
+      base::Problems found;
+      return plan::read_plan_file(dir.file("plan.yaml", text), plan::NamedFiles::unchecked, found)
+          .value()
+          .discovery;
+    };
+    const auto where = discovery_in(kShort);
     REQUIRE(where);
     CHECK(where->hosts == std::vector<std::string>{"h1", "h2"});
-    CHECK(where->ssh_config == "/cluster/ssh.conf");
+    CHECK(where->ssh_config == dir / "ssh.conf");
     CHECK(where->sudo);
-    CHECK_FALSE(plan::parse_discovery("/cluster/plan.yaml", kRight));
+    CHECK_FALSE(discovery_in(kRight));
   }
 
-  TEST_CASE("a plan has either the location or the nodes, and a binary needs a version") {
+  TEST_CASE("a plan has either the location or the nodes, and a checksum needs a release") {
     const auto reports = [](const std::string& text, const std::string& problem) {
       return read(text).problems.find(problem) != std::string::npos;
     };
@@ -294,7 +302,9 @@ TEST_SUITE("plan: short plans") {
                   "missing key 'discover' or 'nodes'"));
     CHECK(reports(kRight + "discover: { ssh: h1 }", "nodes: cannot be combined"));
     CHECK(reports(kShort + "defaults: { config: a.conf }", "defaults: cannot be combined"));
-    CHECK(reports(kShort + "release: { binary: nats-server }", "requires release.version"));
+    CHECK(reports(kShort + "release: { sha256: " + std::string(64, 'a') + " }",
+                  "requires release.version"));
+    CHECK(read(kShort + "release: { binary: nats-server }").plan);
   }
 
   TEST_CASE("the keys of a short plan apply to the discovered plan, whose values stay literal") {
@@ -330,8 +340,8 @@ TEST_SUITE("plan: plan errors") {
         with("duration: 30s", "duration: soon", with("client: 127.0.0.1:4333", "client: here")));
     CHECK(read(text).problems ==
           "/cluster/plan.yaml:5:3: release: unknown key 'versoin'; did you mean 'version'?\n"
-          "/cluster/plan.yaml:6:3: release.binary: unknown variable {release.version}; known "
-          "variables: none; double the braces to use them literally\n"
+          "/cluster/plan.yaml:6:3: release.binary: {release.version} requires a full version in "
+          "release.version, such as 2.14.7\n"
           "/cluster/plan.yaml:9:16: nodes[1].client: invalid address 'here'; expected HOST:PORT, "
           "for example 127.0.0.1:4222\n"
           "/cluster/plan.yaml:15:12: policy.drain.duration: invalid duration 'soon'; expected a "
@@ -360,7 +370,7 @@ TEST_SUITE("plan: plan errors") {
          "cluster-wide steps"},
         {"name: B",
          "name: B/2",
-         "9:7: nodes[1].name: invalid node name 'B/2'; use letters, digits, '_', ':', '.' and '-', "
+         "9:7: nodes[1].name: invalid node name 'B/2'; use letters, digits and _.:@+-, "
          "and do not start with '.' or '-'"},
         {"127.0.0.1:4333",
          "localhost:6222",
@@ -406,7 +416,8 @@ TEST_SUITE("plan: plan errors") {
          "jetstream, rebalance, on_failure, accept"},
         {"  version: 2.10.29",
          "  version: newest",
-         "5:3: release.version: invalid server version 'newest'; expected a version like 2.10.27"},
+         "5:3: release.version: 'newest' is not a version; expected a value such as 2.14.7, 2.14 "
+         "or latest"},
         {"  version: 2.10.29",
          "  version: 2.10.29\n  sha256: abc",
          "6:3: release.sha256: expected a SHA-256 checksum (64 hex digits), got 3 characters; "
@@ -415,8 +426,8 @@ TEST_SUITE("plan: plan errors") {
          "with `sha256sum FILE`"},
         {"releases/{release.version}",
          "https://example.com",
-         "6:3: release.binary: expected a path on this host, got the URL "
-         "'https://example.com/nats-server'; download the file and specify its path"},
+         "6:3: release.binary: expected a path on this host, got a URL; download the file and "
+         "specify its path"},
         {"monitor: 127.0.0.1:8333 }",
          "monitor: 127.0.0.1:8333, executor: { type: nomad } }",
          "9:100: nodes[1].executor.type: unknown executor 'nomad'; expected process (servers on "

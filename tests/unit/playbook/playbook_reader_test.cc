@@ -64,7 +64,7 @@ TEST_SUITE("playbook: playbook reader") {
   TEST_CASE("a playbook can use a common gate, and change parts of it") {
     base::Problems problems;
     const auto text =
-        with("gate: gone", "gate: safe-to-stop") +
+        with("  - verify", "  - wait: { gate: safe-to-stop }\n  - verify") +
         "  node-healthy: { all: [healthz-ok] }\n  jetstream-healthy: { timeout: 1h }\n";
     const auto playbook =
         playbook::parse_playbook("mine.yaml", text, gates::condition_words(), problems);
