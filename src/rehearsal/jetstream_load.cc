@@ -909,8 +909,10 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
   state.copy_to_mirrors();
   for (auto& stream : state.streams) {
     const std::lock_guard lock(state.mutex);
-    for (const auto& [from, until] : unreliable)
-      report.excused_repeats += stream.ledger.forget_repeats(from, until);
+    for (const auto& [from, until, name] : unreliable) {
+      if (name.empty() || name == stream.model.title())
+        report.excused_repeats += stream.ledger.forget_repeats(from, until);
+    }
     if (state.confirms_early) report.early_repeats += stream.ledger.forget_last_acknowledgments();
   }
 

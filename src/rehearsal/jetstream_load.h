@@ -24,6 +24,7 @@ struct LoadSettings {
 struct Period {
   base::WallTime from;
   base::WallTime until;
+  std::string stream = {};  // "APP/ORDERS"; empty for all streams
 };
 
 // The result of verifying the JetStream data in a sandbox.

@@ -390,6 +390,16 @@ class FaultRun {
     return result;
   }
 
+  void note_scaling(const std::vector<run::Event>& journal) {
+    for (const auto& event : journal) {
+      const auto* recorded = event.as<run::ReplicasRecorded>();
+      if (recorded == nullptr) continue;
+      auto& paths = result_.scaled[event.time];
+      for (const auto& [key, original] : recorded->scaled)
+        paths.insert(original.group.path());
+    }
+  }
+
   void verify(bool succeeded) {
     recorder_->update();
     verify::Evidence evidence{.plan = sandbox_.plan,
@@ -412,6 +422,8 @@ class FaultRun {
     for (const auto* log : {"natsctl.log", "second-natsctl.log"})
       evidence.texts[log] = base::read_or_empty(sandbox_.directory / log);
     result_.violations = verify::find_violations(evidence);
+    for (const auto& journal : evidence.runs)
+      note_scaling(journal);
     if (!succeeded)
       result_.violations.push_back(verify::violation_of(
           13, "the upgrade did not complete, although every cause was repaired", last_message()));

@@ -16,6 +16,8 @@ struct FaultRunResult {
   std::vector<verify::Disturbance> disturbances;
   // What the reader should know: exit codes of natsctl, faults that could not be injected.
   std::vector<std::string> notes;
+  // The paths of the streams and consumers that natsctl had scaled, from each time on.
+  std::map<base::WallTime, std::set<std::string>> scaled;
 };
 
 // Upgrades the sandbox cluster with real natsctl processes while the faults are injected, and

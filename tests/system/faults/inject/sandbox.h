@@ -38,6 +38,7 @@ struct Sandbox {
   std::vector<verify::ReplicatedStream> streams = {};
   // By node: a stream or consumer that has its only replica in the memory of that node.
   std::map<std::string, std::string> only_in_memory = {};
+  std::map<std::string, std::string> single_replicas = {};  // the node of each R1 stream, by path
 
   std::map<std::string, std::unique_ptr<MonitoringProxy>> proxies = {};  // by node
   std::unique_ptr<SmallDisk> disk = {};  // of natsctl's state directory; usually none

@@ -82,18 +82,40 @@ std::vector<rehearsal::Period> periods_of_unreliable_acks(
   return periods;
 }
 
+// A server writes a consumer's state at most every 100 ms, so killing the only replica undoes the
+// latest acknowledgments. That is no excuse while natsctl has scaled the stream.
+// Source: nats-server server/filestore.go, consumerFileStore.flushLoop.
+std::vector<rehearsal::Period> periods_of_unwritten_acks(const Sandbox& sandbox,
+                                                         const FaultRunResult& result) {
+  constexpr auto kMargin = std::chrono::seconds(1);
+  std::vector<rehearsal::Period> periods;
+  for (const auto& fault : result.disturbances) {
+    if (fault.effect != verify::Disturbance::Effect::server_down) continue;
+    const auto later = result.scaled.upper_bound(fault.from);
+    for (const auto& [stream, node] : sandbox.single_replicas) {
+      const bool is_scaled =
+          later != result.scaled.begin() && std::prev(later)->second.contains(stream);
+      if (node == fault.node && !is_scaled)
+        periods.push_back({fault.from - kMargin, fault.from + kMargin, stream});
+    }
+  }
+  return periods;
+}
+
 // Adds what JetStream lost or repeated to the result of a run.
 void verify_data(rehearsal::RunningSandbox& running,
+                 const Sandbox& sandbox,
                  FaultRunResult& result,
                  const std::stop_token& stop) {
   commands::Session session(kNoOptions, running.sandbox.plan);
-  const auto data = running.load->finish(
-      *session.poller, stop, periods_of_unreliable_acks(running.sandbox, result.disturbances));
+  auto periods = periods_of_unreliable_acks(running.sandbox, result.disturbances);
+  std::ranges::move(periods_of_unwritten_acks(sandbox, result), std::back_inserter(periods));
+  const auto data = running.load->finish(*session.poller, stop, periods);
   for (const auto& lost : data ? data->violations : std::vector{data.error().what})
     result.violations.push_back(verify::violation_of(11, lost, "JetStream clients of the sandbox"));
   if (data) result.notes.push_back(fmt::format("read back {} acked messages", data->messages));
   if (data && data->excused_repeats > 0) {
-    result.notes.push_back(fmt::format("the fault of a server undid {} of a release before 2.10.16",
+    result.notes.push_back(fmt::format("the fault of a server undid {} that had no replica",
                                        base::count_of(data->excused_repeats, "acknowledgment")));
   }
 }
@@ -172,6 +194,10 @@ class SeedRun {
     const auto now = session.poller->cached();
     sandbox.streams = replicated_streams(now);
     sandbox.only_in_memory = data_only_in_memory(now);
+    for (const auto& [key, group] : cluster::raft_groups(now)) {
+      if (group.consumer.empty() && group.replicas.size() == 1)
+        sandbox.single_replicas[group.path()] = group.replicas.front().node;
+    }
   }
 
   base::Result<FaultRunResult> run_once(const FaultNumbers& numbers) {
@@ -193,7 +219,7 @@ class SeedRun {
       if (is_chosen(numbers, number)) chosen.push_back(faults_[number - 1]);
     }
     auto result = TRY(run_with_faults(sandbox, chosen, options_.stop));
-    if (running->load) verify_data(*running, result, options_.stop);
+    if (running->load) verify_data(*running, sandbox, result, options_.stop);
     if (options_.stop.stop_requested())
       return base::Error(base::ErrorCode::canceled, "interrupted");
     // The evidence is that of the first run, not of the repetitions with fewer faults.
