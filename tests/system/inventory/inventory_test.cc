@@ -62,6 +62,7 @@ void add_stream(TenantClient& client, const std::string& name, int replicas, con
                  Json::object({{"name", name},
                                {"storage", "memory"},
                                {"num_replicas", replicas},
+                               {"max_consumers", 10'000},  // 2.15 allows 1,000 by default
                                {"placement", Json::object({{"tags", Json::Array{tag}}})}}));
 }
 

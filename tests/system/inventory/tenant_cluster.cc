@@ -4,6 +4,7 @@
 #include "tests/support/eventually.h"
 #include "tests/support/jwt_issuer.h"
 #include "tests/support/ports.h"
+#include "tests/support/wire.h"
 
 #include <algorithm>
 #include <stdexcept>
@@ -58,11 +59,28 @@ TenantCluster::TenantCluster(const Settings& settings) {
   const auto accounts = settings.is_operator_mode ? issue_accounts(settings.account_names)
                                                   : define_accounts(settings.account_names);
   std::ranges::sort(tenants_, {}, &Tenant::id);
+  // The first servers can elect a meta leader that never adds a later one. Seen with 2.10.29.
+  constexpr int kMaxAttempts = 5;
+  for (int attempt = 1; !start_servers(settings, accounts); ++attempt) {
+    if (attempt == kMaxAttempts) throw std::runtime_error("the servers form no meta group of four");
+  }
+
+  // A server loads a JWT account on first use, and can fail to if two uses coincide. Seen with 2.10.27.
+  if (!settings.is_operator_mode) return;
+  for (const auto& server : servers_) {
+    for (const auto& tenant : tenants_)
+      const TenantClient loads_account(fmt::format("nats://127.0.0.1:{}", server->port()), tenant);
+  }
+}
+
+bool TenantCluster::start_servers(const Settings& settings, const std::string& accounts) {
+  servers_.clear();
   const std::vector ports = {
       support::free_port(), support::free_port(), support::free_port(), support::free_port()};
   // Servers that dial each other at once can both drop the route as a duplicate, so they learn of
   // each other from A. A lists itself, because JetStream needs a configured route.
   for (const std::string name : {"A", "B", "C", "D"}) {
+    std::filesystem::remove_all(dir_ / name);
     const auto config =
         fmt::format("{}\nserver_tags: [{}{}]\njetstream {{ store_dir: \"{}\"{} }}\n",
                     accounts,
@@ -80,12 +98,20 @@ TenantCluster::TenantCluster(const Settings& settings) {
                                 .monitored = true,
                                 .cluster_port = ports[servers_.size()]}));
   }
-  // A server loads a JWT account on first use, and can fail to if two uses coincide. Seen with 2.10.27.
-  if (!settings.is_operator_mode) return;
-  for (const auto& server : servers_) {
-    for (const auto& tenant : tenants_)
-      const TenantClient loads_account(fmt::format("nats://127.0.0.1:{}", server->port()), tenant);
+
+  const auto is_in_meta_group = [&](const auto& server) {
+    const auto meta = support::http_get(server->monitor_port(), "/jsz").json()["meta_cluster"];
+    return !meta["leader"].text().empty() && meta["cluster_size"].integer() == std::ssize(servers_);
+  };
+  try {
+    support::eventually(
+        "the meta group is complete",
+        [&] { return std::ranges::all_of(servers_, is_in_meta_group); },
+        std::chrono::seconds(20));
+  } catch (const std::runtime_error&) {
+    return false;
   }
+  return true;
 }
 
 std::string TenantCluster::define_accounts(const std::vector<std::string>& names) {

@@ -57,6 +57,8 @@ class TenantCluster {
   plan::Plan plan(bool is_monitored) const;
 
  private:
+  // Starts them with empty stores, and returns whether all have joined the meta group.
+  bool start_servers(const Settings& settings, const std::string& accounts);
   std::string define_accounts(const std::vector<std::string>& names);
   std::string issue_accounts(const std::vector<std::string>& names);
 
