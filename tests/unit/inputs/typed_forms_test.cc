@@ -10,6 +10,8 @@
 #include "tests/support/plan_fixture.h"
 #include "tests/support/temp_dir.h"
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 
 namespace {
@@ -76,9 +78,10 @@ TEST_SUITE("inputs: typed forms") {
                "executor:\n    type: ${_ssh}\n    host: '{node}'",
                "nodes:\n- { name: A, client: 'h:1', monitor: 2, executor: { type: ssh, host: A } "
                "}"}}) {
-      CAPTURE(typed);
+      const auto& text = typed;
+      CAPTURE(text);
       CHECK(typed_plan(plain).starts_with("apiVersion"));
-      CHECK(typed_plan(typed) == typed_plan(plain));
+      CHECK(typed_plan(text) == typed_plan(plain));
     }
   }
 
@@ -110,8 +113,9 @@ TEST_SUITE("inputs: typed forms") {
                ":4:24: policy.jetstream.keep_online: the list is empty"},
               {"release: { version: latest, binary: '{release.version}' }",
                ":4:29: release.binary: {release.version} requires a full"}}) {
-      CAPTURE(typed);
-      const auto problems = typed_plan(typed);
+      const auto& text = typed;
+      CAPTURE(text);
+      const auto problems = typed_plan(text);
       CHECK_MESSAGE(problems.starts_with(error), problems);
       CHECK(std::ranges::count(problems, '\n') == 1);
     }
