@@ -161,14 +161,12 @@ void separate_excluded_nodes(Plan& plan) {
   plan.nodes.erase(first, plan.nodes.end());
 }
 
-ReadPlan parse_plan_text(const fs::path& file,
-                         const std::string& text,
-                         base::Problems& problems,
-                         const Environment& environment,
-                         base::YamlRules rules,
-                         const Plan& discovered = {}) {
+ReadPlan read_document(const fs::path& file,
+                       const base::Yaml& yaml,
+                       base::Problems& problems,
+                       const Environment& environment,
+                       const Plan& discovered = {}) {
   ReadPlan result{std::nullopt, FieldLocations(file.string())};
-  const auto yaml = base::Yaml::read(file.string(), text, problems, rules);
   if (!yaml || is_other_document(yaml)) return result;
   auto plan = discovered;
   if (plan.temp_node) plan.temp_node.emplace();
@@ -202,8 +200,8 @@ std::optional<Plan> complete_plan(const fs::path& file,
                                   const Plan& discovered,
                                   base::Problems& problems,
                                   const Environment& environment) {
-  auto result =
-      parse_plan_text(file, text, problems, environment, base::YamlRules::saved, discovered);
+  const auto yaml = base::Yaml::read(file.string(), text, problems, base::YamlRules::saved);
+  auto result = read_document(file, yaml, problems, environment, discovered);
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
   return std::move(result.plan);
@@ -228,7 +226,8 @@ std::optional<PlanFile> read_plan_file(const fs::path& file,
     return std::nullopt;
   }
 
-  auto result = parse_plan_text(file, *text, problems, environment, base::YamlRules::typed);
+  const auto yaml = base::Yaml::read(file.string(), *text, problems, base::YamlRules::typed);
+  auto result = read_document(file, yaml, problems, environment);
   if (result.plan && files == NamedFiles::checked) {
     const auto read_problems = problems;
     for (auto& problem : check_files(*result.plan, result.locations)) {
