@@ -341,7 +341,7 @@ std::vector<Answer> recorded_answers() {
   const fs::directory_iterator directory(support::in_project("tests/unit/cluster/samples"));
   for (const auto& file : std::set<fs::path>(begin(directory), end(directory))) {
     const auto recording =
-        *Json::parse(platform::gunzip(*base::read_file(file), base::limits::kAnyFile));
+        *Json::parse(*platform::gunzip(*base::read_file(file), base::limits::kAnyFile));
     const auto now = snapshot_in(recording);
     const auto groups = cluster::raft_groups(now);
     for (const auto& [name, lacking] : recording["lacking"].fields()) {
