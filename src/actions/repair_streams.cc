@@ -38,7 +38,6 @@ namespace {
 
 using base::Error;
 using base::ErrorCode;
-using base::Json;
 using base::Result;
 
 // Makes an action ignore the first signal, the deadline and requests to pause, because no point at

@@ -357,6 +357,15 @@ std::optional<int> run_internal_command(CLI::App& app, int argc, char** argv) {
   return written ? run::kSuccess : fail(written.error(), run::kInternalError);
 }
 
+void add_sudo_password_option(CLI::App& app, run::fs::path& file) {
+  app.add_option(
+         "--sudo-password-file",
+         file,
+         "Read the sudo password from the first line of this file; default: prompt if needed")
+      ->type_name("FILE")
+      ->group(kAuthenticationGroup);
+}
+
 }  // namespace
 
 int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
@@ -371,12 +380,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   add_globals(app, globals);
   add_auth_options(app, globals);
   run::fs::path sudo_password_file;
-  app.add_option(
-         "--sudo-password-file",
-         sudo_password_file,
-         "Read the sudo password from the first line of this file; default: prompt if needed")
-      ->type_name("FILE")
-      ->group(kAuthenticationGroup);
+  add_sudo_password_option(app, sudo_password_file);
 
   std::map<const CLI::App*, std::pair<const Command*, Run>> handlers;
   std::vector<std::string> accept_lists;

@@ -274,16 +274,20 @@ base::Result<base::Json> request_about_group(Session& session, const StreamReque
   return TRY(access.api(group))->request(group, parse_api_verb(request.subject, group), payload);
 }
 
+// The commands take no meta group snapshots, so each further scaling would be a risk.
+std::optional<playbook::Playbook> load_manual_playbook(const plan::Plan& plan) {
+  const auto loaded = load_playbook(plan);
+  return loaded ? std::optional(playbook::scale_for_whole_run(*loaded)) : std::nullopt;
+}
+
 }  // namespace
 
 int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto [opened, failure] = open_session(settings, source);
   if (!opened) return failure;
   if (needs_monitoring_proxy(*opened)) return refuse_unmonitored(*opened);
-  auto playbook = load_playbook(opened->plan);
+  const auto playbook = load_manual_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
-  // The commands take no meta group snapshots, so each further scaling would be a risk.
-  playbook = playbook::scale_for_whole_run(*playbook);
 
   opened->is_for_runbook = true;
   const auto review = review_cluster(*opened, *playbook);
