@@ -140,8 +140,7 @@ class SocketEngine final : public Engine {
                         request.path.substr(0, request.path.find('?')),
                         is_lost ? "connection lost, or no response within " +
                                       base::format_duration(request.timeout)
-                        : response.failure == Failure::too_large ? response.body
-                                                                 : response.body)};
+                                : response.body)};
   }
 
   std::string address_;  // for error messages
