@@ -105,7 +105,7 @@ Result<std::pair<Missing, Subscriptions>> compare_all_members(
   return found;
 }
 
-Result<void> compare_and_repair_interest(Context& context) {
+StepResult compare_and_repair_interest(Context& context) {
   const auto members = cluster::comparable_servers(context.plan);
   if (members.size() < 2) return {};
 
@@ -129,8 +129,10 @@ Result<void> compare_and_repair_interest(Context& context) {
       std::vector<std::string> sentences;
       for (const auto& finding : causes.findings)
         sentences.push_back(findings::to_line(finding));
-      return Error(ErrorCode::refused,
-                   base::first_few(sentences, sentences.size(), missing.size()));
+      Failure failure(
+          {ErrorCode::refused, base::first_few(sentences, sentences.size(), missing.size())});
+      failure.has_missing_interest = true;
+      return failure;
     }
 
     base::report_progress(format_stream_names(now) + ": leadership transferred");

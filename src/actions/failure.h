@@ -45,12 +45,16 @@ struct Failure {
 
   bool is_canceled() const { return error.code == base::ErrorCode::canceled; }
 
+  // Returns whether the step has stopped at a risk, so that no request has failed.
+  bool needs_acceptance() const { return !error.risks.empty(); }
+
   base::Error error;
   Evidence evidence;
   std::string server;  // that the evidence is about; empty if it is not about one server
   Progress progress;
   bool has_waited = false;  // a health gate has already waited for as long as there was progress
   gates::Lag lag = {};      // of the server that was restarted last, when that gate ended
+  bool has_missing_interest = false;  // a server was found to be unaware of subscriptions
 };
 
 // Success or a Failure. Works with TRY, like base::Result<void>.

@@ -11,7 +11,7 @@
 #include "cluster/snapshot_summary.h"
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
-#include "net/dialer.h"
+#include "platform/platform.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -134,14 +134,15 @@ void check_outages(findings::Findings& found, const Input& input) {
         (diagnosis.health == cluster::Health::isolated && may_restore_routes(input)))
       continue;
 
-    const bool may_lack_tunnel = !varz_of(input.now, node.name) && inspection.is_running != false;
-    const auto tunnel = may_lack_tunnel ? net::tunnel_status(std::vector{node}).failure : "";
     const bool is_host_reported = input.hosts.contains(node.name) && !input.host(node.name);
-    if (tunnel.empty()) {
+    const auto* sample = input.now.find(node.name);
+    if (!node.monitor || !diagnosis.is_unknown() || sample == nullptr ||
+        sample->contact != cluster::Contact::no_access ||
+        !(node.executor.is_remote() || platform::uses_pod_template(node))) {
       found.push_back(report_diagnosis(input, diagnosis));
     } else if (!is_host_reported) {
       found.push_back(kTunnelFailed.at(
-          node.name, "Cannot connect directly or through a tunnel: " + tunnel + "."));
+          node.name, "Cannot connect directly or through a tunnel: " + sample->error + "."));
     }
   }
 }

@@ -161,9 +161,7 @@ findings::Findings check_silent_process(const plan::Node& node,
         "Stop that process if it is not nats-server. Otherwise, fix `monitor` in the plan.")};
   }
   // Other checks report slow servers and hosts with no reachable ports.
-  if (!net::is_out_of_reach(net::with_host_zone(node.monitor, node.executor)) ||
-      !net::tunnel_status(std::vector{node}).failure.empty())
-    return {};
+  if (!net::is_out_of_reach(net::with_host_zone(node.monitor, node.executor))) return {};
   return {port_closed(node, node.monitor.port)};
 }
 
@@ -179,9 +177,9 @@ findings::Findings check_process(const plan::Node& node,
     return found;
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
   if (platform::traits_of(node.executor).has_own_network) return found;  // identified by name
-  // The system account may return no data for any server, for example after an authentication
-  // failure.
-  if (!is_responsive && facts.running && node.monitor)
+  // The system account may return no data for any server. A lack of access has its own finding.
+  if (!is_responsive && facts.running && node.monitor &&
+      !(sample && sample->contact == cluster::Contact::no_access))
     findings::append(found, check_silent_process(node, *facts.running));
   check_client_address(found, node, now);
   return found;

@@ -10,12 +10,38 @@
 #include "cluster/store_recovery.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/core.h>
 
 namespace cluster {
 
 namespace {
+
+constexpr auto kHealthNames = std::to_array<std::string_view>({"down",
+                                                               "not responding",
+                                                               "unobserved",
+                                                               "recovering",
+                                                               "not ready",
+                                                               "JetStream off",
+                                                               "isolated",
+                                                               "storage full",
+                                                               "cert expired",
+                                                               "catching up",
+                                                               "unhealthy",
+                                                               "removed",
+                                                               "connecting",
+                                                               "no route",
+                                                               "no gateway",
+                                                               "electing",
+                                                               "no meta quorum",
+                                                               "split meta group",
+                                                               "account full",
+                                                               "consumer ahead",
+                                                               "consumer offline",
+                                                               "consumer orphaned",
+                                                               "healthy"});
+static_assert(kHealthNames.size() == static_cast<std::size_t>(Health::healthy) + 1);
 
 // A server that has just started has no routes. It connects within a second, or retries after one.
 constexpr auto kTimeToConnect = std::chrono::seconds(3);
@@ -24,12 +50,40 @@ bool reports(const Sample& sample, std::string_view error) {
   return sample.healthz && sample.healthz->error.find(error) != std::string::npos;
 }
 
+// Returns whether other servers show that the silence is not only between natsctl and this one. They
+// cannot if it may belong to another cluster, or be behind a route without a name.
+bool is_lost_by_peers(const Snapshot& now, const std::string& node) {
+  if (const auto follower = find_follower(now, node)) return follower->is_silent();
+  std::set<std::string> unnamed;
+  bool has_witness = false;
+  for (const auto& [name, other] : now.nodes) {
+    if (!other.routez || !is_clustered(other)) continue;
+    if (has_gateways(other)) return false;
+    has_witness = true;
+    for (const auto& route : other.routez->peers) {
+      if (route.remote_name == node) return false;
+      if (route.remote_name.value_or(route.remote_id) == route.remote_id)
+        unnamed.insert(route.remote_id);
+    }
+  }
+  for (const auto& [name, other] : now.nodes) {
+    if (other.varz) unnamed.erase(other.varz->server_id);
+  }
+  return has_witness && unnamed.empty();
+}
+
 Diagnosis diagnose_silence(const std::string& node,
                            const Snapshot& now,
                            const Inspection& inspection) {
   const auto* sample = now.find(node);
   const auto error = sample != nullptr && !sample->error.empty() ? ": " + sample->error : "";
-  if (inspection.is_running.value_or(sample == nullptr || !sample->refused)) {
+  const auto contact = sample != nullptr ? sample->contact : Contact::no_access;
+  if (inspection.is_running.value_or(contact != Contact::port_closed)) {
+    if (contact == Contact::no_access && !is_lost_by_peers(now, node))
+      return {node,
+              Health::unobserved,
+              node + " cannot be observed" + error,
+              "Restore natsctl's access. This is no sign of a server fault."};
     return {node,
             Health::not_responding,
             node + " is not responding" + error,
@@ -198,65 +252,22 @@ Diagnosis diagnose_responding(const Sample& sample,
 }  // namespace
 
 std::string name_of(Health health) {
-  switch (health) {
-    case Health::down:
-      return "down";
-    case Health::not_responding:
-      return "not responding";
-    case Health::recovering:
-      return "recovering";
-    case Health::not_ready:
-      return "not ready";
-    case Health::jetstream_disabled:
-      return "JetStream off";
-    case Health::isolated:
-      return "isolated";
-    case Health::storage_full:
-      return "storage full";
-    case Health::certificate_expired:
-      return "cert expired";
-    case Health::catching_up:
-      return "catching up";
-    case Health::unhealthy:
-      return "unhealthy";
-    case Health::removed:
-      return "removed";
-    case Health::connecting:
-      return "connecting";
-    case Health::no_route:
-      return "no route";
-    case Health::no_gateway:
-      return "no gateway";
-    case Health::electing:
-      return "electing";
-    case Health::no_meta_quorum:
-      return "no meta quorum";
-    case Health::account_full:
-      return "account full";
-    case Health::consumer_ahead:
-      return "consumer ahead";
-    case Health::consumer_offline:
-      return "consumer offline";
-    case Health::healthy:
-      return "healthy";
-  }
-  return {};
+  return std::string(kHealthNames.at(static_cast<std::size_t>(health)));
 }
 
 std::optional<Health> parse_health(const std::string& name) {
-  for (int value = 0; value <= static_cast<int>(Health::healthy); ++value) {
-    if (const auto health = static_cast<Health>(value); name_of(health) == name) return health;
-  }
-  return std::nullopt;
+  const auto* at = std::ranges::find(kHealthNames, name);
+  if (at == kHealthNames.end()) return std::nullopt;
+  return static_cast<Health>(at - kHealthNames.begin());
 }
 
 // A replica is also "not current" if its group has no leader, which may be due to a peer.
 bool Diagnosis::is_at_fault() const {
-  return health < Health::catching_up;
+  return health < Health::catching_up && health != Health::unobserved;
 }
 
 bool Diagnosis::is_about_links() const {
-  return health >= Health::connecting && health <= Health::no_meta_quorum;
+  return health >= Health::connecting && health <= Health::split_meta_group;
 }
 
 bool Diagnosis::is_out_of_service() const {
@@ -265,7 +276,7 @@ bool Diagnosis::is_out_of_service() const {
 }
 
 bool Diagnosis::is_unavailable() const {
-  return is_out_of_service() || health == Health::not_ready || health == Health::not_responding;
+  return is_out_of_service() || health == Health::not_ready || is_unknown();
 }
 
 bool Diagnosis::is_transient() const {
@@ -292,9 +303,23 @@ std::vector<Diagnosis> find_faults(const Snapshot& now,
   std::vector<Diagnosis> faults;
   for (const auto& node : nodes) {
     auto diagnosis = diagnose(now, node, inspections);
-    if (diagnosis.is_at_fault()) faults.push_back(std::move(diagnosis));
+    if (diagnosis.is_at_fault() || diagnosis.is_unknown()) faults.push_back(std::move(diagnosis));
   }
   return faults;
+}
+
+std::vector<Diagnosis> merge_unobserved(std::vector<Diagnosis> diagnoses) {
+  const auto first = std::ranges::find(diagnoses, Health::unobserved, &Diagnosis::health);
+  if (first == diagnoses.end()) return diagnoses;
+  const auto obstacle = first->cause.substr(first->node.size());
+  std::vector names = {first->node};
+  const auto is_merged = [&](const Diagnosis& other) {
+    if (other.cause == other.node + obstacle) names.push_back(other.node);
+    return names.back() == other.node;
+  };
+  diagnoses.erase(std::remove_if(first + 1, diagnoses.end(), is_merged), diagnoses.end());
+  first->cause = base::first_few(names, 3) + obstacle;
+  return diagnoses;
 }
 
 std::vector<RemedyCommand> commands_of(const std::vector<Diagnosis>& diagnoses) {

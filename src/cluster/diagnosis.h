@@ -24,6 +24,7 @@ struct RaftGroupView;
 enum class Health {
   down,                 // no server process is running
   not_responding,       // it may be running, so nothing is known about its streams
+  unobserved,           // natsctl has no access to it, and its peers have not lost it
   recovering,           // it is restoring its JetStream store, and accepts no connections yet
   not_ready,            // it is starting, or in lame duck mode
   jetstream_disabled,   // it has shut down JetStream, which only a restart enables again
@@ -40,9 +41,11 @@ enum class Health {
   no_gateway,
   electing,  // the meta group has no leader, but could elect one
   no_meta_quorum,
+  split_meta_group,  // it has several leaders
   account_full,
   consumer_ahead,
   consumer_offline,
+  consumer_orphaned,  // the meta group has assigned it, but no server runs it
 
   healthy,
 };
@@ -88,7 +91,11 @@ struct Diagnosis {
   // stopping it cannot cost any group its quorum (invariant I39).
   bool is_out_of_service() const;
 
-  // Returns whether its peers cannot count on the server: it is out of service, not ready or silent.
+  bool is_unknown() const {
+    return health == Health::not_responding || health == Health::unobserved;
+  }
+
+  // Returns whether a quorum cannot count on the server: it is out of service, not ready or unknown.
   bool is_unavailable() const;
 
   // Returns whether the problem lies between the servers, and can make a healthy one fail a gate.
@@ -98,14 +105,17 @@ struct Diagnosis {
   bool is_transient() const;
 };
 
-// Takes time linear in the number of servers. A node without a sample is not responding.
+// Takes time linear in the number of servers. A node without a sample is unobserved.
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection = {});
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspections& inspections);
 
-// Returns the diagnoses of those `nodes` that are at fault, in the same order.
+// Returns the diagnoses of those `nodes` that are at fault or unobserved, in the same order.
 std::vector<Diagnosis> find_faults(const Snapshot& now,
                                    const std::vector<std::string>& nodes,
                                    const Inspections& inspections = {});
+
+// Combines the unobserved servers into the first of them, because one obstacle often hides several.
+std::vector<Diagnosis> merge_unobserved(std::vector<Diagnosis> diagnoses);
 
 // Returns the distinct commands of these diagnoses.
 std::vector<RemedyCommand> commands_of(const std::vector<Diagnosis>& diagnoses);

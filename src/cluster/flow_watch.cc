@@ -151,10 +151,17 @@ ConsumerDelays FlowWatch::consumer_delays() const {
 void FlowWatch::update_unobserved(const Snapshot& now, base::Time time) {
   auto newest = last_response_;
   for (const auto& [node, sample] : now.nodes) {
-    if ((sample.varz || sample.refused) && last_healthy_.contains(node))
+    if ((sample.varz || sample.is_port_closed()) && last_healthy_.contains(node))
       newest = std::max(newest.value_or(sample.taken), sample.taken);
   }
-  if (!newest || last_healthy_.size() < 2) return;
+  if (!newest) return;
+  if (last_healthy_.size() < 2) newest = time;  // a gap then means that natsctl was suspended
+  for (const auto& [node, last] : last_healthy_) {
+    if ((last.is_indispensable || last.leads_stream) && now.find(node) != nullptr &&
+        now.find(node)->contact == Contact::no_access &&
+        diagnose(now, node).health == Health::unobserved)
+      newest = last_response_.value_or(*newest);
+  }
   const auto if_long = [](base::nanoseconds gap) {
     return gap > kMaxShortOutage ? gap : base::nanoseconds();
   };
@@ -183,7 +190,8 @@ void FlowWatch::update_outages(const Snapshot& now) {
     }
     if (const auto at = last_healthy_.find(node); at != last_healthy_.end()) {
       auto& last = at->second;
-      const auto gap = sample.taken - last.taken - (outages_.unobserved - last.unobserved);
+      const auto gap =
+          sample.taken - last.taken - (outages_.unobserved + silence_ - last.unobserved);
       last.has_been_silent |= !sample.varz;
       last.has_been_offline |= is_down || (sample.varz && last.server_id != sample.varz->server_id);
       if (last.is_indispensable && last.has_been_offline) {
@@ -338,7 +346,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   // A group that no server reports is offline along with its only server, unmonitored, or deleted.
   for (auto at = flows_.begin(); at != flows_.end();) {
     const auto* server = at->second.is_reported ? nullptr : now.find(at->second.leader);
-    if (server && server->refused) {
+    if (server && server->is_port_closed()) {
       at->second.leaderless_since = at->second.leaderless_since.value_or(at->second.seen);
       note_silence(at->second, time);
     }

@@ -57,11 +57,24 @@ struct AuthResults {
       exits{};  // when clients disconnected after receiving messages for a few seconds
 };
 
+// How far the first request of a poll got.
+enum class Contact {
+  answered,
+  port_closed,  // the server is not running
+  silent,       // the request was sent, but no response came
+  no_access,    // natsctl could not send it: a tunnel, the network or a login has failed
+};
+
+struct RouteSample {
+  base::Time taken;
+  nats::RoutePeers routez;
+};
+
 struct Sample {
   std::string node;
-  base::Time taken;      // when /varz, the first request of a poll, responded or failed
-  std::string error;     // why data is missing, e.g. "connection refused"; otherwise empty
-  bool refused = false;  // the monitoring port refuses connections: the server is not running
+  base::Time taken;   // when /varz, the first request of a poll, responded or failed
+  std::string error;  // why data is missing, e.g. the obstacle to access; otherwise empty
+  Contact contact = Contact::silent;
   std::optional<nats::Varz> varz;
   std::optional<Clients> clients;
   std::optional<nats::RoutePeers> routez;
@@ -84,6 +97,11 @@ struct Sample {
   std::shared_ptr<const JetStreamSample> jetstream_first;
 
   std::optional<EarlierSample> previous_poll;  // at most a few seconds old
+  // The routes of this process a few seconds ago, or at its first poll if that is more recent.
+  std::shared_ptr<const RouteSample> earlier_routes;
+  base::nanoseconds without_meta_leader{};  // for how long natsctl has seen it report none
+
+  bool is_port_closed() const { return contact == Contact::port_closed; }
 };
 
 // Returns whether JetStream is configured on the server, even if currently disabled. Uses /varz,

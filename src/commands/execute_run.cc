@@ -90,6 +90,7 @@ struct ActiveRun {
   std::optional<base::FileLock> lock;
   std::string holder;  // of the state lock
   std::string run;
+  bool has_report = false;  // an up-to-date one
 };
 
 // Makes the run known to other processes, and begins its log.
@@ -178,22 +179,24 @@ run::Reason report_outcome(Session& session,
     output::fail(settings.output, reason, outcome ? outcome->text : outcome.error().what);
   if (!options.keeps_run || (options.will_retry && options.will_retry(state))) return reason;
   report_stopped_server(session, state);
-  if (settings.output == output::Output::text) {
-    output::print(output::next_steps_text(
-        state, abbreviate_home(active_run.store.report_of(active_run.run)), settings.terminal()));
-  }
+  if (settings.output != output::Output::text) return reason;
+  const auto terminal = settings.terminal();
+  if (active_run.has_report)
+    output::print_line(terminal.paint(output::Color::dim, "report") + "  " +
+                       abbreviate_home(active_run.store.report_of(active_run.run)));
+  output::print(output::commands_text(run::summarize(state).next, terminal));
   return reason;
 }
 
-void write_report(const ActiveRun& active_run,
+void write_report(ActiveRun& active_run,
                   const run::Journal& journal,
                   const std::string& additional_file) {
   const auto with_samples = run::load_journal(journal.path());
   const auto page = web::html_report(with_samples ? *with_samples : journal.events());
   const auto file = active_run.store.report_of(active_run.run);
-  if (auto written = base::write_file(file, page, base::FileMode::secret); !written) {
-    output::print_error(written.error().what);
-  }
+  const auto stored = base::write_file(file, page, base::FileMode::secret);
+  if (!stored) output::print_error(stored.error().what);
+  active_run.has_report = static_cast<bool>(stored);
   if (additional_file.empty()) return;
   if (auto written = base::write_file(additional_file, page); !written)
     output::print_error(written.error().what);

@@ -167,7 +167,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
     now = session.poller->fetch();
     for (const auto& [node, sample] : now.nodes) {
       if (sample.varz) seen.insert(node);
-      if (sample.refused) seen.erase(node);
+      if (sample.is_port_closed()) seen.erase(node);
     }
   };
 

@@ -38,20 +38,6 @@ namespace commands {
 
 namespace {
 
-// Marks the members known to be down. Monitoring alone cannot distinguish them from unreachable
-// ones.
-cluster::Snapshot with_down_members(const Session& session, cluster::Snapshot snapshot) {
-  for (const auto& name : session.found_down) {
-    if (auto& sample = snapshot.nodes[name]; !sample.varz) sample.refused = true;
-  }
-  for (const auto& server : session.missing) {
-    auto& sample = snapshot.nodes[server.name];
-    sample.refused = server.is_down;
-    sample.error = server.cause;
-  }
-  return snapshot;
-}
-
 // Returns the members, the excluded servers that the plan describes, and the temporary node if it
 // is running.
 std::vector<std::string> shown_servers(const Session& session, const cluster::Snapshot& snapshot) {
@@ -112,6 +98,10 @@ cluster::Inspections inspect_members(const Session& session, const cluster::Snap
     const std::lock_guard guard(mutex);
     inspections[node.name] = std::move(inspection);
   });
+  for (const auto& name : session.found_down)
+    inspections[name].is_running = inspections[name].is_running.value_or(false);
+  for (const auto& server : session.missing)
+    inspections[server.name].is_running = !server.is_down;
   return inspections;
 }
 
@@ -311,9 +301,8 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
 // call.
 int print_status(Session session, LiveRun& live_run) {
   session.poller->refresh();  // some diagnoses compare two samples
-  const auto now = session.poller->fetch();
-  add_silent_peers(session, now);
-  const auto snapshot = with_down_members(session, now);
+  const auto snapshot = session.poller->fetch();
+  add_silent_peers(session, snapshot);
   const auto comparison = cluster::compare_streams(*session.poller);
   const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);
@@ -334,7 +323,7 @@ int print_status(Session session, LiveRun& live_run) {
     if (!wait.empty()) json.set("waiting", wait);
     if (!controller.empty()) {
       json.set("controller", controller);
-      json.set("logins", logins_json(session, now));
+      json.set("logins", logins_json(session, snapshot));
     }
     if (unfinished.record)
       json.set("unfinished_run", unfinished_run_json(session.settings, unfinished));
@@ -386,7 +375,6 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
           interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->cached();
     }
 
-    snapshot = with_down_members(session, std::move(snapshot));
     const auto servers = shown_servers(session, snapshot);
     const auto& inspections = recent.update(session, snapshot);
     const auto table = output::cluster_table(servers,

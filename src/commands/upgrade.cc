@@ -93,7 +93,7 @@ std::optional<plan::Release> final_target_release(const ReleasePath& path) {
 // rejected the node, because it may also reject restarted members.
 bool has_failed_for_temp_node(const plan::Plan& plan, const run::RunState& state) {
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (base::contains(state.open_risks, actions::kTempNodeCannotJoin.id)) return false;
+  if (base::contains(state.ending.risks, actions::kTempNodeCannotJoin.id)) return false;
   return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
          state.reason == run::Reason::not_ready && plan.temp_node &&
          plan.temp_node->use == plan::TempNode::Use::automatic &&

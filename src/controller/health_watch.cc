@@ -63,7 +63,7 @@ bool is_fault(const Diagnosis& problem, const Workload& workload, bool has_laste
   if (pod != nullptr && is_crash_looping(*pod, base::wall_now())) return true;
   if (pod != nullptr && (pod->terminating || !pod->running))
     return pod->exited && !pod->terminating;
-  if (problem.health == cluster::Health::down || problem.health == cluster::Health::not_responding)
+  if (problem.health == cluster::Health::down || problem.is_unknown())
     return has_lasted && pod != nullptr && !pod->ready;
   return !problem.is_transient();
 }

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "findings/acceptances.h"
-#include "run/event.h"
+#include "run/summary.h"
 
 #include <algorithm>
 
@@ -71,11 +71,15 @@ std::string RunOutput::add(const std::string& line) {
 
   const auto event = run::event_from_json(*json);
   if (!event) return {};
+  run::apply(state, *event);
   if (const auto* ending = event->ending()) {
     is_ready_for_eviction = false;
     reason = ending->reason;
     risks = ending->risks;
-    auto sentences = ending->impact;
+    std::vector<std::string> sentences;
+    for (const auto& [topic, tone, said] : summarize(state).statements) {
+      if (tone == run::Tone::warning) sentences.push_back(said.ends_with('.') ? said : said + ".");
+    }
     // Keep only the first line of a refusal, which has a similar line for each Pod.
     const bool is_refusal = exit_code_of(reason) == run::kRefused;
     const auto cause =

@@ -3,7 +3,7 @@
 
 #include "cluster/diagnosis.h"
 #include "cluster/logins.h"
-#include "run/exit_code.h"
+#include "run/run_state.h"
 
 #include <map>
 #include <string>
@@ -26,6 +26,7 @@ struct RunOutput {
   // The result of `natsctl status`.
   std::vector<cluster::Diagnosis> servers = {};
   std::map<std::string, cluster::Logins> logins = {};  // by server
+  run::RunState state = {};
 
   // Parses the next output line. Returns the text to log, which may be empty.
   std::string add(const std::string& line);

@@ -40,7 +40,8 @@ bool maps_to_port(const plan::Address& address,
 Result<DiscoveredServer> sample_server(cluster::MonitoringClient& server) {
   cluster::SampleHistory history;
   const auto sample = cluster::take_sample(server, "", history, base::current_clock());
-  if (!sample.varz) return Error(sample.refused ? ErrorCode::refused : ErrorCode::io, sample.error);
+  if (!sample.varz)
+    return Error(sample.is_port_closed() ? ErrorCode::refused : ErrorCode::io, sample.error);
   return DiscoveredServer{.monitor = {}, .varz = *sample.varz, .routez = sample.routez};
 }
 

@@ -14,7 +14,7 @@ namespace {
 void check_drained(ConditionResults& results, const GateContext& context) {
   const auto& name = context.step.node;
   const auto* sample = context.now.find(name);
-  if (sample && sample->refused &&
+  if (sample && sample->is_port_closed() &&
       context.time - sample->taken <= context.plan.policy.gates.max_sample_age) {
     results.met(name, "the server has exited");
     return;

@@ -91,7 +91,8 @@ JetStreamContext make_jetstream_context(const GateContext& context, const std::s
   JetStreamContext jetstream;
   for (const auto* node : expected_nodes(context)) {
     const auto* sample = context.now.find(node->name);
-    if (node->name == without && sample && sample->refused) continue;  // the server is stopped
+    if (node->name == without && sample && sample->is_port_closed())
+      continue;  // the server is stopped
     add_node(jetstream, context, node->name);
   }
   for (const auto& node : jetstream.members) {

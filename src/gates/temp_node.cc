@@ -125,7 +125,7 @@ std::vector<ConditionResult> temp_node_removed(const GateContext& context) {
   ConditionResults results("temp-node-removed");
   const auto& temp = context.plan.temp_node->node;
   const auto* sample = context.now.find(temp.name);
-  if (sample && !sample->refused) {
+  if (sample && !sample->is_port_closed()) {
     results.not_met(temp.name, sample->varz ? "still running" : sample->error, "no listener");
   }
   for (const auto& node : context.plan.nodes) {

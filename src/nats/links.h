@@ -23,6 +23,8 @@ struct RoutePeer {
   int connections = 0;
   int in_pool = 0;           // number of connections that serve more than one account
   std::uint64_t newest = 0;  // highest rid; connection IDs are assigned in ascending order
+  std::uint64_t in_msgs = 0;
+  std::uint64_t out_msgs = 0;  // including those that still wait in a buffer
 };
 
 struct RoutePeers {

@@ -141,7 +141,7 @@ std::string diagnoses_text(const std::vector<cluster::Diagnosis>& problems,
 
   std::string text;
   std::size_t of_cluster = 0;
-  for (const auto& diagnosis : problems) {
+  for (const auto& diagnosis : cluster::merge_unobserved(problems)) {
     if (!diagnosis.is_about_server() && ++of_cluster > kMaxListed) continue;
     text += wrap(describe(diagnosis), width);
     for (const auto& symptom : cluster::find_symptoms(snapshot, diagnosis))

@@ -33,19 +33,19 @@ std::string step_case(const StepResult& step, const std::string& suite) {
 
 // Returns why the traffic probe failed, or an empty string.
 std::string traffic_error(const RunResult& result) {
-  if (!result.traffic) return {};
-  if (result.traffic->handover.lost > 0)
-    return fmt::format("{} lost", result.traffic->handover.lost);
+  if (!result.state.ending.traffic) return {};
+  if (result.state.ending.traffic->handover.lost > 0)
+    return fmt::format("{} lost", result.state.ending.traffic->handover.lost);
   return result.state.reason == run::Reason::messages_lost ? result.state.message : std::string();
 }
 
 std::string traffic_case(const RunResult& result, const std::string& suite) {
-  if (!result.traffic) return {};
+  if (!result.state.ending.traffic) return {};
   auto text = fmt::format(R"(    <testcase classname="{}" name="no messages lost" time="{:.3f}">)",
                           escaped(suite),
                           base::to_seconds(result.took));
   const auto error = traffic_error(result);
-  const auto summary = escaped(traffic_sentence(result.traffic));
+  const auto summary = escaped(summarize(result.state).about(run::Topic::traffic).front());
   if (!error.empty())
     text += fmt::format("<failure message=\"{}\">{}</failure>", escaped(error), summary);
   return text + fmt::format("<system-out>{}</system-out></testcase>\n", summary);
@@ -105,7 +105,7 @@ std::string junit_report(const std::vector<run::Event>& events,
   auto found = result.state.findings;
   findings::append(found, more);
 
-  const bool has_traffic = result.traffic.has_value();
+  const bool has_traffic = result.state.ending.traffic.has_value();
   const bool has_loss = !traffic_error(result).empty();
   const auto failures = std::count_if(result.steps.begin(), result.steps.end(), is_failed_step) +
                         (has_loss ? 1 : 0) + std::ssize(blocking(found, result.state.accepted));

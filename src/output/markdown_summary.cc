@@ -45,8 +45,10 @@ std::string markdown_summary(const std::vector<run::Event>& events,
       text += fmt::format(
           "| step {} | ❌ {} |\n", base::markdown_text(step.id), base::markdown_text(step.reason));
   }
-  if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
-    text += fmt::format("| traffic | {} |\n", base::markdown_text(traffic));
+  for (const auto& one : summarize(result.state).statements) {
+    if (one.tone == run::Tone::warning || one.topic == run::Topic::traffic)
+      text += fmt::format("| {} | {} |\n", one.label(), base::markdown_text(one.text));
+  }
   return text;
 }
 

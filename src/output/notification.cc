@@ -2,9 +2,8 @@
 #include "output/notification.h"
 
 #include "base/printable.h"
-#include "run/next_steps.h"
-#include "run/recovery_options.h"
 #include "run/status.h"
+#include "run/summary.h"
 
 #include <cctype>
 
@@ -48,17 +47,21 @@ std::string with_command(const std::string& purpose, const std::string& command)
 }
 
 std::string describe_ending(const run::RunState& state) {
+  constexpr std::size_t kMaxLines = 20;
+  const auto summary = summarize(state);
   auto text = predicate_for(status_of(*state.reason));
   if (!state.succeeded()) text += fmt::format(" ({})", id_of(*state.reason));
-  text += ": " + for_chat(state.message);
-  for (const auto& impact : state.impact)
-    text += "\n" + for_chat(impact);
-  if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
-  for (const auto& left : state.follow_ups)
-    text += "\nLeft to do: " + for_chat(left);
-  const auto options = run::recovery_options(state);
-  if (state.phase == run::Phase::paused && !options.empty())
-    text += with_command(options.front().purpose, options.front().command);
+  text += ": " + for_chat(summary.about(run::Topic::result).front());
+  std::size_t lines = 0;
+  for (const auto& [topic, tone, line] : summary.statements) {
+    if (topic == run::Topic::follow_up) {
+      text += "\nLeft to do: " + for_chat(line);
+    } else if (topic != run::Topic::result && tone != run::Tone::detail && ++lines <= kMaxLines) {
+      text += "\n" + for_chat(line);
+    }
+  }
+  if (state.phase == run::Phase::paused && !summary.next.empty())
+    text += with_command(summary.next.front().purpose, summary.next.front().command);
   return text;
 }
 

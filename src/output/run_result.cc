@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/run_result.h"
 
-#include "base/text.h"
-#include "output/data_verdict.h"
-
 #include <set>
 
 #include <fmt/format.h>
@@ -38,13 +35,6 @@ StepResult make_step_result(const run::Event& event, const run::RunState& state)
 
 void apply_event(RunResult& result, const run::Event& event) {
   if (event.is<run::StepStarted>()) result.steps.push_back(make_step_result(event, result.state));
-  if (const auto* ending = event.ending()) {
-    result.consumers = ending->consumers;
-    result.outages = ending->outages;
-    if (ending->traffic) result.traffic = ending->traffic;
-    for (const auto& [name, baseline] : ending->jetstream)
-      result.jetstream = baseline.jetstream;
-  }
 
   auto* step = event.step.empty() ? nullptr : find_last_attempt(result.steps, event.step);
   // Approval and hold events refer to the next step, so they must not update an earlier attempt.
@@ -116,57 +106,6 @@ std::string severity_in_run(const findings::Finding& finding, const run::RunStat
   const bool is_accepted =
       finding.severity == findings::Severity::risk && !blocks(finding, state.accepted);
   return is_accepted ? "accepted" : name_of(finding.severity);
-}
-
-std::string jetstream_summary(const RunResult& result) {
-  const auto data =
-      result.jetstream ? compare_jetstream_data(result.state, *result.jetstream) : std::nullopt;
-  if (!data) return {};
-
-  std::set<std::string> names;
-  for (const auto& [id, name] : result.jetstream->peers)
-    names.insert(name);
-  const bool has_same_peers =
-      result.jetstream->peers == result.state.before.at(cluster::kWholeCluster).jetstream->peers;
-  std::vector<std::string> parts;
-  if (!names.empty() || !has_same_peers)
-    parts.push_back(fmt::format("peers {} {}",
-                                base::join({names.begin(), names.end()}, ", "),
-                                has_same_peers ? "unchanged" : "changed"));
-
-  parts.push_back(fmt::format("{} of {} and {} of {} remain, {} messages before and {} after",
-                              data->remaining_streams,
-                              base::count_of(data->streams, "stream"),
-                              data->remaining_consumers,
-                              base::count_of(data->consumers, "consumer"),
-                              data->messages_before,
-                              data->messages_after));
-  if (!data->differences.empty()) {
-    parts.push_back(base::join(data->differences, "; "));
-  } else if (!data->is_verified) {
-    parts.emplace_back("the run did not verify the data");
-  } else if (data->has_smaller_stream) {
-    parts.emplace_back("all removed messages are accounted for by limits or acks");
-  } else {
-    parts.emplace_back("no data lost");
-  }
-  return base::join(parts, "; ");
-}
-
-std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic) {
-  if (!traffic) return {};
-  const auto gap = [](const auto& stats) {
-    return base::format_duration(std::chrono::duration_cast<base::milliseconds>(stats.longest_gap));
-  };
-  return fmt::format(
-      "{} messages confirmed{}; handover subscribers lost {} (max gap {}), subscribers with "
-      "default reconnect behavior lost {} (max gap {})",
-      traffic->confirmed,
-      traffic->unconfirmed() > 0 ? fmt::format(", {} unconfirmed", traffic->unconfirmed()) : "",
-      traffic->handover.lost,
-      gap(traffic->handover),
-      traffic->plain.lost,
-      gap(traffic->plain));
 }
 
 }  // namespace output

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "probe/message_ledger.h"
-#include "run/event.h"
-#include "run/run_state.h"
+#include "run/summary.h"
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,11 +29,6 @@ struct RunResult {
   run::RunState state;
   std::vector<StepResult> steps;  // in order of execution, followed by those not executed
   base::nanoseconds took{};       // from the first event to the last, including pauses
-  std::optional<probe::ProbeResult> traffic;  // nullopt if there was no traffic probe
-  run::ConsumerReport consumers;              // as observed by the last natsctl process
-  cluster::Outages outages = {};
-  // The JetStream state at the end of the run, or nullopt without JetStream.
-  std::optional<cluster::JetStreamBaseline> jetstream;
 
   // Updates the result from a journal event. Only executed steps are added to `steps`; see
   // steps_not_started() for the rest.
@@ -56,14 +48,5 @@ std::string describe_result(const run::RunState& state);
 // Returns the finding's severity label: "error", "risk" or "note", or "accepted" for a risk that
 // was accepted for this run.
 std::string severity_in_run(const findings::Finding& finding, const run::RunState& state);
-
-// Summarizes how the JetStream state changed during the run, for example "peers A, B, D unchanged;
-// 3 of 3 streams and 1 of 1 consumer remain, 120 messages before and 240 after; no data lost".
-// Returns an empty string if JetStream is not enabled.
-std::string jetstream_summary(const RunResult& result);
-
-// Summarizes the traffic probe's results: how many messages were confirmed and lost, and the
-// longest delivery gaps. Returns an empty string if no probe ran.
-std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic);
 
 }  // namespace output

@@ -7,7 +7,6 @@
 #include "output/run_summary.h"
 #include "run/control_request.h"
 #include "run/event_clock.h"
-#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -107,8 +106,8 @@ bool RunView::should_print(const run::Event& event) const {
 void RunView::print_text(const run::Event& event) {
   const auto& terminal = printer_.terminal();
   std::string text;
-  if (const auto* ending = event.ending()) {
-    text = "\n" + summary_text(progress_, *ending, terminal);
+  if (event.ending() != nullptr) {
+    text = "\n" + summary_text(progress_, terminal);
   } else if (const auto line = should_print(event) ? format_event(event, terminal) : std::nullopt) {
     last_line_ = event.time;
     // Truncate a failure to one line, since the summary prints it in full.
@@ -169,11 +168,17 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
-  document.set("impact", base::Json(state.impact));
-  document.set("follow_ups", base::Json(state.follow_ups));
+
+  const auto summary = summarize(state);
+  document.set("impact", base::Json(summary.about(run::Topic::impact)));
+  document.set("follow_ups", base::Json(summary.about(run::Topic::follow_up)));
+  auto statements = base::Json::array();
+  for (const auto& one : summary.statements)
+    statements.push(base::Json::object({{"topic", one.label()}, {"text", one.text}}));
+  document.set("summary", std::move(statements));
 
   auto commands = base::Json::array();
-  for (const auto& option : run::recovery_options(state))
+  for (const auto& option : summary.next)
     commands.push(base::Json::object({{"purpose", option.purpose}, {"command", option.command}}));
   document.set("next", std::move(commands));
 

@@ -74,7 +74,7 @@ class RunView {
 };
 
 // Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "impact", "follow_ups",
-// "next", "findings", "events"}. `next` lists the recovery options. Cluster samples are omitted.
+// "summary", "next", "findings", "events"}. `next` lists the recovery options. Cluster samples are omitted.
 base::Json events_to_json(const std::vector<run::Event>& events);
 
 }  // namespace output

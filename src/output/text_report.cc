@@ -3,7 +3,6 @@
 #include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/table.h"
-#include "run/recovery_options.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +10,12 @@ namespace output {
 
 namespace {
 
-std::string report_header(const RunResult& result, int width) {
+// The steps push the header off the screen, so the most important statements follow them.
+bool is_in_footer(run::Topic topic) {
+  return topic == run::Topic::impact || topic == run::Topic::servers;
+}
+
+std::string report_header(const RunResult& result, const run::Summary& summary, int width) {
   const auto& state = result.state;
   std::string text;
   const auto add = [&](std::string_view label, std::string_view value) {
@@ -23,19 +27,13 @@ std::string report_header(const RunResult& result, int width) {
   add("release", state.release);
   add("playbook", state.playbook);
   add("started", base::format_time(state.started));
+  add(state.reason ? "ended" : "as of", base::format_time(state.ended));
   add("duration", base::format_seconds(result.took));
   add("result", describe_result(state));
-  if (state.reason && !state.succeeded()) add("", description_of(*state.reason).meaning);
-  add("", state.message);
-  add("traffic", traffic_sentence(result.traffic));
-  add("outage", describe_outage(result.outages));
-  add("consumers", describe_consumer_impact(result.consumers));
-  add("jetstream", jetstream_summary(result));
-
-  for (const auto& line : describe_exits(state))
-    add("exit", line);
-  for (const auto& line : state.canary)
-    add("canary", line);
+  for (const auto& one : summary.statements) {
+    if (!is_in_footer(one.topic) && one.topic != run::Topic::follow_up)
+      add(one.topic == run::Topic::result ? "" : one.label(), one.text);
+  }
   for (const auto& change : state.changes)
     add("change", change);
   for (const auto& skipped : state.steps.skipped)
@@ -68,20 +66,21 @@ std::string step_rows(const RunResult& result, int width) {
   return text;
 }
 
-std::string report_footer(const run::RunState& state, int width) {
-  // The steps have pushed the header off the screen.
+std::string report_footer(const run::RunState& state, const run::Summary& summary, int width) {
   auto text = "\n" + wrap("Result: " + describe_result(state), width);
-  if (!state.succeeded()) text += wrap(run::describe_servers(state), width);
-  if (state.has_temp_node() && state.reason) text += "The temporary node is still running.\n";
-  return text + follow_ups_text(state, width) + recovery_options_text(state, {.width = width});
+  for (const auto& statement : summary.statements) {
+    if (is_in_footer(statement.topic)) text += wrap(statement.text, width);
+  }
+  return text + follow_ups_text(summary, width) + commands_text(summary.next, {.width = width});
 }
 
 }  // namespace
 
 std::string text_report(const std::vector<run::Event>& events, int width) {
   const auto result = make_run_result(events);
-  return report_header(result, width) + "\n" + step_rows(result, width) +
-         report_footer(result.state, width);
+  const auto summary = summarize(result.state);
+  return report_header(result, summary, width) + "\n" + step_rows(result, width) +
+         report_footer(result.state, summary, width);
 }
 
 }  // namespace output

@@ -171,8 +171,8 @@ void print_verdict(const Verdict& verdict) {
   if (!verdict.verified.empty()) output::print_line("JetStream: " + verdict.verified);
   auto result = output::make_run_result(verdict.run.events);
   result.state.reason = verdict.run.reason;
-  if (result.traffic)
-    output::print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
+  for (const auto& traffic : summarize(result.state).about(run::Topic::traffic))
+    output::print(fmt::format("\ntraffic: {}\n", traffic));
   output::print_line("rehearsal: " + output::describe_result(result.state));
   output::print_line("not exercised: " + base::join(verdict.omitted, ", "));
 }

@@ -64,7 +64,7 @@ bool ConsumerRecovery::record_clients(const cluster::Snapshot& now) {
   for (const auto& [node, sample] : now.nodes) {
     if (!can_list_clients(sample)) return false;
     snapshot.misses_clients = snapshot.misses_clients || cluster::has_leafs(sample) ||
-                              (!sample.varz && !sample.refused && plan_.is_member(node));
+                              (!sample.varz && !sample.is_port_closed() && plan_.is_member(node));
   }
 
   const auto options = base::Json::object(

@@ -2,9 +2,7 @@
 #include "run/control_request.h"
 
 #include "playbook/operation_type.h"
-#include "playbook/reload.h"
 #include "run/journal.h"
-#include "run/next_steps.h"
 #include "run/recovery_options.h"
 
 #include <array>
@@ -57,11 +55,13 @@ std::optional<std::string> reject_rollback(const RunState& state, bool is_active
   if (playbook::operation_of(state.steps).is_undone_by_new_run)
     return "cannot roll back while the run is in progress; pause it first with: " +
            command_line(state.state_dir, {"pause", state.run});
-  if (keeps_release(state.steps))
-    return "cannot roll back: this run did not change any server's version";
   if (state.reason == Reason::superseded)
     return fmt::format("run {} has already finished: {}", state.run, state.message);
-  if (is_active || !nodes_to_roll_back(state).empty() || !state.undo.empty()) return std::nullopt;
+  // The rollback's own checks examine the obstacles again, and name them.
+  const auto verdict = assess_rollback(state, {});
+  if (verdict == Rollback::not_applicable)
+    return "cannot roll back: this run did not change any server's version";
+  if (is_active || verdict != Rollback::nothing_to_undo || !state.undo.empty()) return std::nullopt;
   return fmt::format(
       "run {} has no upgraded nodes to roll back; to roll back an earlier run, pass its ID from "
       "natsctl runs: natsctl rollback RUN",

@@ -91,6 +91,7 @@ void map_fields(probe::Gaps& data, auto&& field) {
 void map_fields(ClusterSampled& data, auto&& field) {
   field("servers", data.servers);
   field("gaps", data.gaps);
+  field("broken_links", data.broken_links);
 }
 
 void map_fields(ServerProcess& data, auto&& field) {
@@ -224,10 +225,11 @@ void map_fields(Ending& data, auto&& field) {
   field("unobserved", data.outages.unobserved);
   field("longest_silence", data.outages.longest_silence);
   field("silent_server", data.outages.silent_server);
-  field("rollback_blocked", data.is_rollback_blocked);
-  field("rollback_needs_repair", data.rollback_needs_repair);
-  field("rollback_risks", data.rollback_risks);
+  field("rollback_blocked", data.rollback.is_blocked);
+  field("rollback_needs_repair", data.rollback.needs_repair);
+  field("rollback_risks", data.rollback.risks);
   field("canary", data.canary);
+  field("jetstream_partial", data.is_jetstream_partial);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

@@ -109,7 +109,8 @@ struct BaselineRecorded {
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};
-  std::optional<probe::Gaps> gaps = {};  // delivery gaps since the last sample, if probing
+  std::optional<probe::Gaps> gaps = {};        // delivery gaps since the last sample, if probing
+  std::vector<std::string> broken_links = {};  // "A received nothing from B"
 };
 
 // A running server, as seen by monitoring and by its platform.
@@ -275,6 +276,13 @@ struct ConsumerReport {
   std::vector<std::string> stalled = {};       // active consumers with a backlog and no progress
 };
 
+// What natsctl has found in the way of a rollback; see assess_rollback().
+struct RollbackObstacles {
+  bool is_blocked = false;
+  bool needs_repair = false;            // a rollback would wait for a fault that it cannot end
+  std::vector<std::string> risks = {};  // that must be accepted
+};
+
 // The reason that a run paused or finished, and the statistics collected up to that point.
 struct Ending {
   Reason reason = Reason::internal_error;
@@ -289,10 +297,9 @@ struct Ending {
   std::vector<std::string> faulty_servers = {};
   ConsumerReport consumers = {};
   cluster::Outages outages = {};  // of the whole run so far
-  bool is_rollback_blocked = false;
-  bool rollback_needs_repair = false;  // a rollback would wait for a fault that it cannot end
-  std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
-  std::vector<std::string> canary = {};          // the result of canary analysis, one line each
+  RollbackObstacles rollback = {};
+  std::vector<std::string> canary = {};  // the result of canary analysis, one line each
+  bool is_jetstream_partial = false;     // what `jetstream` omits may only be offline
 };
 
 // The run is paused, and can be continued with `natsctl resume`.

@@ -20,6 +20,7 @@
 #include "playbook/playbook.h"
 #include "run/consumer_recovery.h"
 #include "run/next_steps.h"
+#include "run/recovery_options.h"
 #include "run/rollback_checks.h"
 #include "run/status.h"
 
@@ -83,6 +84,16 @@ std::string describe_missing_clients(const findings::Findings& missing) {
            missing.front().what;
   return ", but some clients have not reconnected: " + base::first_few(names, kMaxNames) +
          "; check their logs and restart them";
+}
+
+// Returns whether a rollback would wait for a fault. It starts a changed server that is down, and
+// replaces one that has not come up.
+bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
+  if (!fault.is_unavailable()) return fault.is_about_links();
+  if (fault.health == cluster::Health::down)
+    return !base::contains(nodes_to_roll_back(state), fault.node);
+  return fault.health == cluster::Health::isolated ||
+         state.phase_of(fault.node) != NodePhase::restarting;
 }
 
 std::set<std::string> paths_of_scaled_streams(const RunState& state) {
@@ -385,7 +396,7 @@ StepResult Execution::run_with_retries(const Step& step,
       done = steps.execute(add, stop);
       // The temporary Pod may have been removed to make room for a member. `step` has not failed.
       if (!done && done.failure().error.code == ErrorCode::refused &&
-          done.failure().error.risks.empty() && platform::uses_pod_template(context.plan))
+          !done.failure().needs_acceptance() && platform::uses_pod_template(context.plan))
         done.failure().progress = Progress::pending;
     }
 
@@ -446,17 +457,18 @@ Result<void> Execution::try_to_execute(const Step& step) {
   const auto done = execute(step, options.immediate);
   if (done) return {};
   if (done.failure().is_canceled()) return done.failure().error;
-  return record_failure(step, done.failure(), Response::proceed);
+  return record_failure(
+      step, done.failure(), {.step = StepState::not_revertible, .is_aborting = true});
 }
 
 Result<void> Execution::record_failure(const Step& step,
                                        const Failure& failure,
-                                       Response response) {
+                                       const Incident& incident) {
   const StepFailed failed{.evidence = failure.evidence,
                           .server = failure.server,
                           .progress = failure.progress,
                           .risks = failure.error.risks,
-                          .response = response};
+                          .response = response_to(incident)};
   return recorder.record(
       {.step = step.id, .node = step.node, .text = failure.error.what, .data = failed});
 }
@@ -479,25 +491,29 @@ bool Execution::is_stop_requested() const {
          (options.pending_request && options.pending_request());
 }
 
-bool Execution::is_rollback_blocked() const {
-  if (keeps_release(state().steps)) return false;
+RollbackObstacles Execution::find_rollback_obstacles(
+    const std::vector<cluster::Diagnosis>& problems, bool asks_hosts) const {
   const auto now = context.poller.cached();
-  return !findings::with_id(state().findings, "no-rollback").empty() ||
-         std::ranges::any_of(nodes_to_roll_back(state(), now), [&](const auto& node) {
-           return state().before.contains(node) &&
-                  !checks::rollback_blocker(context.plan, now, node, state().before.at(node))
-                       .empty();
-         });
-}
-
-findings::Findings Execution::find_rollback_obstacles(
-    const std::vector<cluster::Diagnosis>& faults) const {
-  if (keeps_release(state().steps) ||
-      std::ranges::count(faults, cluster::Health::not_responding, &cluster::Diagnosis::health) > 0)
-    return {};
-  return findings::blocking(
-      check_rollback(context.plan, state(), {context.executors, context.poller}),
-      context.plan.policy.accept);
+  const auto blocks = [&](const auto& problem) { return blocks_rollback(state(), problem); };
+  const auto has_blocker = [&](const auto& node) {
+    return state().before.contains(node) &&
+           !checks::rollback_blocker(context.plan, now, node, state().before.at(node)).empty();
+  };
+  RollbackObstacles found{.needs_repair = std::ranges::any_of(problems, blocks)};
+  if (keeps_release(state().steps)) return found;
+  found.is_blocked = assess_rollback(state(), {}) == Rollback::blocked ||
+                     std::ranges::any_of(nodes_to_roll_back(state(), now), has_blocker);
+  if (found.is_blocked) return found;
+  if (!asks_hosts || std::ranges::any_of(problems, &cluster::Diagnosis::is_unknown)) {
+    found.risks = state().ending.rollback.risks;
+    return found;
+  }
+  const auto checked = check_rollback(context.plan, state(), {context.executors, context.poller});
+  for (const auto& obstacle : findings::blocking(checked, context.plan.policy.accept)) {
+    found.is_blocked |= obstacle.severity == findings::Severity::error;
+    found.risks.push_back(findings::entry_for(obstacle));
+  }
+  return found;
 }
 
 // Fails unless every Raft group has a leader. A leaderless stream would be missing from the

@@ -98,9 +98,10 @@ struct Execution {
   // not be updated.
   base::Result<std::vector<std::string>> release_lease(const Outcome& outcome);
 
+  // Journals the failure with the response of the failure policy.
   base::Result<void> record_failure(const playbook::Step& step,
                                     const Failure& failure,
-                                    Response response);
+                                    const Incident& incident);
 
   // Writes the risks that the operator has accepted to the journal, skipping any already recorded.
   base::Result<void> record_acceptances();
@@ -110,12 +111,11 @@ struct Execution {
   // Returns whether the run should stop because of a signal, the deadline or a control request.
   bool is_stop_requested() const;
 
-  // Returns whether a version or storage incompatibility prevents a rollback, based on the most
-  // recently polled cluster state.
-  bool is_rollback_blocked() const;
-  // Runs the rollback checks on the hosts, and returns the findings that would block `natsctl
-  // rollback`. Returns no findings while a member is silent, because its host may be unreachable.
-  findings::Findings find_rollback_obstacles(const std::vector<cluster::Diagnosis>& faults) const;
+  // Returns what stands in the way of a rollback, given these problems of the cluster. Runs the
+  // rollback checks on the hosts, unless a host may be unreachable or `asks_hosts` is false. The
+  // risks of the last stop then still apply.
+  RollbackObstacles find_rollback_obstacles(const std::vector<cluster::Diagnosis>& problems,
+                                            bool asks_hosts = true) const;
 
   // Verifies that the snapshot reports a leader for every stream and consumer, and returns an error
   // otherwise.

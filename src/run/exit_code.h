@@ -27,7 +27,7 @@ inline constexpr std::array<std::string_view, 8> kExitCodeMeanings = {
     "The input is invalid.",
     "natsctl refused to start, or stopped before restarting any server.",
     "The run is paused and can be resumed.",
-    "The run failed, but the cluster is still serving clients.",
+    "The run failed. Its summary states any impact on applications.",
     "The run disrupted clients or data, or its result could not be verified.",
     "Manual intervention is required."};
 

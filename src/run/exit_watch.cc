@@ -3,7 +3,6 @@
 
 #include "base/contains.h"
 #include "base/wait.h"
-#include "plan/temp_node.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
@@ -61,12 +60,6 @@ bool has_change(const RunState& state, const std::string& node, const ServerProc
          server.server_id != state.before.at(node).server_id;
 }
 
-bool lacks_monitoring_proxy(const plan::Plan& plan, const cluster::Snapshot& now) {
-  if (!plan::is_watched_through_temp_node(plan)) return false;
-  const auto* sample = now.find(plan.temp_node->node.name);
-  return sample == nullptr || !sample->varz;
-}
-
 }  // namespace
 
 Result<void> ExitWatch::update(const cluster::Snapshot& now) {
@@ -113,11 +106,11 @@ bool ExitWatch::has_exited(const ServerProcess& server,
                            Silent asked) {
   if (sample.varz && !is_from_other_server(sample))
     return sample.varz->server_id != server.server_id;
-  if (!is_known(server.process)) return sample.refused;
+  if (!is_known(server.process)) return sample.is_port_closed();
   const auto& node = sample.node;
   const auto time = context_.clock.now();
   const bool is_due = !asked_at_.contains(node) || time - asked_at_[node] >= kPlatformPollInterval;
-  if (asked != Silent::all && !(sample.refused && is_due)) return false;
+  if (asked != Silent::all && !(sample.is_port_closed() && is_due)) return false;
 
   platform::invalidate_cached_facts(context_.plan.find(node)->executor);
   const auto runs = context_.executors.at(node)->runs(server.process);
@@ -161,13 +154,10 @@ Result<std::vector<cluster::Diagnosis>> ExitWatch::diagnose(const cluster::Snaps
   TRY(update(now, Silent::all));
 
   const auto& state = recorder_.state();
-  const bool lacks_proxy = lacks_monitoring_proxy(context_.plan, now);
   std::vector<std::string> members;
   cluster::Inspections inspections;
   for (const auto& node : context_.plan.nodes) {
     if (now.find(node.name) == nullptr) continue;
-    // This run has never had a way to reach the server, so its silence is no fault.
-    if (lacks_proxy && !node.monitor && !state.before.contains(node.name)) continue;
     members.push_back(node.name);
     auto& inspection = inspections[node.name];
     inspection.is_pod = platform::uses_pod_template(node);

@@ -35,6 +35,8 @@ using Lines = std::vector<std::string>;
 
 constexpr std::size_t kMaxAffected = 2;
 
+struct Stop : Ending, ImpactEvidence {};
+
 // Returns the ID of an accepted rule that applies only until the upgrade completes, or an empty
 // string if there is none.
 std::string find_accepted_split(const RunState& state) {
@@ -53,7 +55,7 @@ bool has_member_to_restart(const RunState& state) {
 
 // Lists the subjects of the risks of this kind, as in "APP/ORDERS, APP/JOBS and 3 more". Returns an
 // empty string if there are none.
-std::string list_risk_subjects(const ImpactEvidence& evidence, const findings::Kind& kind) {
+std::string list_risk_subjects(const Stop& evidence, const findings::Kind& kind) {
   std::vector<std::string> subjects;
   for (const auto& risk : evidence.risks) {
     if (risk.starts_with(kind.id + ":")) subjects.push_back(risk.substr(kind.id.size() + 1));
@@ -61,16 +63,16 @@ std::string list_risk_subjects(const ImpactEvidence& evidence, const findings::K
   return base::first_few(subjects, kMaxAffected);
 }
 
-bool has_unavailable_server(const ImpactEvidence& evidence) {
-  return std::ranges::any_of(evidence.faults, &cluster::Diagnosis::is_unavailable);
+bool has_unavailable_server(const Stop& evidence) {
+  return std::ranges::any_of(evidence.problems, &cluster::Diagnosis::is_unavailable);
 }
 
-std::string rollback_advice(const ImpactEvidence& evidence) {
-  return evidence.is_rollback_blocked ? "There is no safe rollback between these versions."
+std::string rollback_advice(const Stop& evidence) {
+  return evidence.rollback.is_blocked ? "There is no safe rollback between these versions."
                                       : "A rollback should fix this.";
 }
 
-std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) {
+std::string stall_advice(const RunState& state, const Stop& evidence) {
   const auto& stall = evidence.stalls.front();
   if (stall.cause == cluster::Stall::Cause::no_requests)
     return "Check the consuming application, and restart it if it does not resume pulling.";
@@ -90,7 +92,7 @@ std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) 
       evidence.reason == Reason::succeeded ? "A leader change" : "Resuming");
 }
 
-Lines describe_stalls(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_stalls(const RunState& state, const Stop& evidence) {
   const auto& stalls = evidence.stalls;
   const auto more =
       stalls.size() > 1 ? fmt::format(" {} more also stalled.", stalls.size() - 1) : "";
@@ -98,8 +100,8 @@ Lines describe_stalls(const RunState& state, const ImpactEvidence& evidence) {
           stall_advice(state, evidence)};
 }
 
-Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
-  const auto& lag = evidence.lag;
+Lines describe_lag(const RunState& state, const Stop& evidence) {
+  const auto& lag = evidence.failure->lag;
   const auto what = fmt::format(
       "The replicas on {} are out of sync, so their streams cannot tolerate another server outage.",
       lag.node);
@@ -116,40 +118,45 @@ Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
 // The run itself starts the servers that it has changed.
 std::string remedy_for_down_server(const RunState& state,
                                    const cluster::Diagnosis& fault,
-                                   const ImpactEvidence& evidence) {
+                                   const Stop& evidence) {
   if (exit_code_of(evidence.reason) == kSuccess ||
       state.phase_of(fault.node) == NodePhase::pending || keeps_release(state.steps) ||
       evidence.reason == Reason::recovery_failed)
     return fault.remedy;
   if (state.request == ControlRequest::rollback) return "Resuming the rollback starts it.";
   auto text = "Resuming starts it on " + state.release;
-  if (!evidence.is_rollback_blocked)
+  if (!evidence.rollback.is_blocked)
     text += ", and a rollback on " + state.version_before(fault.node);
   return text + ".";
 }
 
-Lines describe_faults(const RunState& state, const ImpactEvidence& evidence) {
-  constexpr std::size_t kMaxFaults = 3;
+Lines describe_faults(const RunState& state, const Stop& evidence) {
+  constexpr std::size_t kMaxListed = 4;
+  auto problems = cluster::merge_unobserved(evidence.problems);
+  // A run that needed no access to a server has nothing to say about it.
+  std::erase_if(problems, [&](const auto& problem) {
+    return (evidence.reason == Reason::succeeded &&
+            problem.health == cluster::Health::unobserved) ||
+           (evidence.reason == Reason::no_progress && problem.node == state.node_in_progress());
+  });
   Lines lines;
-  for (auto fault : evidence.faults) {
-    if (lines.size() == kMaxFaults) {
-      lines.push_back("natsctl status shows the faults of " +
-                      base::count_of(evidence.faults.size() - kMaxFaults, "more server") + ".");
+  for (auto& problem : problems) {
+    if (lines.size() == kMaxListed) {
+      lines.push_back("natsctl status shows " +
+                      base::count_of(problems.size() - kMaxListed, "more problem") + ".");
       break;
     }
-    if (fault.health == cluster::Health::down)
-      fault.remedy = remedy_for_down_server(state, fault, evidence);
-    lines.push_back(describe(fault, find_symptoms(evidence.now, fault, state.before)));
+    if (problem.health == cluster::Health::down)
+      problem.remedy = remedy_for_down_server(state, problem, evidence);
+    lines.push_back(describe(problem, find_symptoms(evidence.now, problem, state.before)));
   }
-  for (std::size_t i = 0; i < std::min(kMaxFaults, evidence.problems.size()); ++i)
-    lines.push_back(describe(evidence.problems[i]));
   if (!evidence.kept_for_quorum.empty())
     lines.push_back(evidence.kept_for_quorum +
                     " was not reverted, because JetStream would lose its quorum without it.");
   return lines;
 }
 
-Lines describe_slow_start(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_slow_start(const RunState& state, const Stop& evidence) {
   Lines lines = {"natsctl left the server running, because it may only be slow. Check its log."};
   const auto slow = cluster::diagnose(evidence.now, state.node_in_progress());
   for (const auto& symptom : find_symptoms(evidence.now, slow, state.before))
@@ -162,9 +169,9 @@ Lines describe_slow_start(const RunState& state, const ImpactEvidence& evidence)
 }
 
 // An election can outlast the fault that caused it, and is then no symptom of any diagnosis.
-Lines describe_elections(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_elections(const RunState& state, const Stop& evidence) {
   const bool is_unusual = !evidence.outages.leaderless_stream.empty() || !state.exits.empty();
-  if (!is_unusual || !evidence.faults.empty() || !evidence.problems.empty()) return {};
+  if (!is_unusual || !evidence.problems.empty()) return {};
   std::vector<std::string> streams;
   for (const auto& [key, group] : cluster::raft_groups(evidence.now)) {
     if (group.consumer.empty() && cluster::has_lost_leader(group)) streams.push_back(group.path());
@@ -174,7 +181,7 @@ Lines describe_elections(const RunState& state, const ImpactEvidence& evidence) 
 }
 
 // Describes the impact that stopped the run, if that impact is certain.
-Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_loss(const RunState& state, const Stop& evidence) {
   const auto remedy =
       keeps_release(state.steps) || actions::may_apply_config_edits(state.steps, state.findings)
           ? "Check the recent config changes."
@@ -201,25 +208,24 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
   return {};
 }
 
-Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_possible_impact(const RunState& state, const Stop& evidence) {
   if (const auto damaged = list_risk_subjects(evidence, cluster::kStreamDamaged); !damaged.empty())
     return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
             "Resuming or rolling back won't fix this. The replicas need a repair."};
-  // The subscription check also fails if a server is down, which says nothing about subscribers.
-  if (has_unavailable_server(evidence) || !state.crashed.empty()) return {};
-  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
+  // A server that is down also has no interest, which says nothing about subscribers.
+  if (!evidence.failure || has_unavailable_server(evidence) || !state.crashed.empty()) return {};
+  if (evidence.failure->has_missing_interest)
     return {"Subscribers may miss messages published on other servers.",
             "Resuming won't fix this. Reconnect the affected subscribers."};
   // A replica cannot catch up over a link that is down.
-  if (!evidence.lag.names.empty() &&
+  if (!evidence.failure->lag.names.empty() &&
       std::ranges::none_of(evidence.problems, &cluster::Diagnosis::is_about_links))
     return describe_lag(state, evidence);
   return {};
 }
 
 // Describes the impact that no fault explains.
-Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidence) {
+Lines describe_other_impact(const RunState& state, const Stop& evidence) {
   const auto reason = evidence.reason;
   const bool has_failed =
       changed_the_cluster(state) &&
@@ -240,7 +246,7 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
     if (is_explained) lines.pop_back();  // the fault has the remedy
     return lines;
   }
-  const bool has_diagnosis = !evidence.faults.empty() || !evidence.problems.empty();
+  const bool has_diagnosis = !evidence.problems.empty();
   if (reason == Reason::failed_and_rolled_back && !has_diagnosis &&
       (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
     return {"natsctl rolled back to the old version and sees no remaining application impact."};
@@ -250,10 +256,9 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
 
   // All other risks already describe their impact on applications.
   if (!evidence.risks.empty() || has_diagnosis || reason == Reason::clients_missing) return {};
-  const auto is_unobserved = [&](const auto& node) {
-    return cluster::diagnose(evidence.now, node.first).health == cluster::Health::not_responding;
-  };
-  if (std::ranges::any_of(evidence.now.nodes, is_unobserved)) return {};
+  for (const auto& [node, sample] : evidence.now.nodes) {
+    if (!sample.varz && !sample.is_port_closed()) return {};  // such as the temporary node
+  }
   if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
   // The summary states the outage.
@@ -266,16 +271,12 @@ Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidenc
 
 }  // namespace
 
-std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
-  const bool is_slow = evidence.reason == Reason::no_progress;
-  auto others = evidence;
-  if (is_slow)
-    std::erase_if(others.faults,
-                  [&](const auto& fault) { return fault.node == state.node_in_progress(); });
-  auto lines = describe_faults(state, others);
-  for (auto& line :
-       is_slow ? describe_slow_start(state, evidence) : describe_other_impact(state, evidence))
-    lines.push_back(std::move(line));
+Lines describe_impact(const RunState& state, const Ending& ending, const ImpactEvidence& seen) {
+  const Stop evidence{ending, seen};
+  auto lines = describe_faults(state, evidence);
+  std::ranges::move(evidence.reason == Reason::no_progress ? describe_slow_start(state, evidence)
+                                                           : describe_other_impact(state, evidence),
+                    std::back_inserter(lines));
   std::ranges::move(describe_elections(state, evidence), std::back_inserter(lines));
   if (const auto& outages = evidence.outages; !outages.silent_server.empty())
     lines.push_back(fmt::format(

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/failure.h"
 #include "cluster/diagnosis.h"
 #include "cluster/flow_watch.h"
 #include "findings/finding.h"
-#include "gates/recovery_watch.h"
 #include "run/run_state.h"
 
 #include <string>
@@ -14,23 +14,20 @@
 namespace run {
 
 struct ImpactEvidence {
-  Reason reason = Reason::internal_error;
-  std::vector<std::string> risks = {};  // risks that must be accepted to continue
+  std::optional<actions::Failure> failure = {};  // of the step that stopped the run
   std::vector<cluster::Stall> stalls = {};
-  gates::Lag lag = {};                            // replica lag at the last health gate
-  std::vector<cluster::Diagnosis> faults = {};    // of members
-  std::vector<cluster::Diagnosis> problems = {};  // of the cluster; see cluster::diagnose_cluster()
-  cluster::Outages outages = {};
-  cluster::Snapshot now = {};        // for their symptoms
-  std::string kept_for_quorum = {};  // a failed server that was not reverted
-  bool is_rollback_blocked = false;
+  std::vector<cluster::Diagnosis> problems = {};  // of the members, and then of the cluster
+  cluster::Snapshot now = {};                     // for their symptoms
+  std::string kept_for_quorum = {};               // a failed server that was not reverted
 };
 
 // Returns the cause, the remedy and the symptoms of each fault. Any further impact on applications
 // follows in two sentences: one describes it, and the other says whether resuming or rolling back
 // will fix it. If there is neither, a failed run gets one sentence to that effect, and any other run
 // gets an empty list.
-std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence);
+std::vector<std::string> describe_impact(const RunState& state,
+                                         const Ending& ending,
+                                         const ImpactEvidence& seen);
 
 // Returns an informational finding for each stream whose replicas on the old and new versions
 // cannot communicate. Recording these findings lets the run continue even though those streams lose

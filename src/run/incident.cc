@@ -14,6 +14,7 @@
 #include "playbook/reload.h"
 #include "rules/rule.h"
 #include "run/next_steps.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -28,14 +29,16 @@ using Faults = std::vector<cluster::Diagnosis>;
 bool can_undo_regression(const Execution& run, const Faults& faults) {
   const auto& state = run.state();
   // Known defects of the old version do not block a rollback: the cluster had them before the run.
-  const auto is_known_defect = [](const auto& finding) {
-    return finding.id == rules::kDefectiveRelease;
+  const auto is_known_defect = [](const auto& risk) {
+    return findings::id_of(risk) == rules::kDefectiveRelease;
   };
-  return !keeps_release(state.steps) && !state.predecessor &&
-         !actions::may_apply_config_edits(state.steps, state.findings) &&
-         std::ranges::none_of(faults, &cluster::Diagnosis::is_unavailable) &&
-         !run.is_rollback_blocked() &&
-         std::ranges::all_of(run.find_rollback_obstacles(faults), is_known_defect);
+  if (keeps_release(state.steps) || state.predecessor ||
+      actions::may_apply_config_edits(state.steps, state.findings) ||
+      std::ranges::any_of(faults, &cluster::Diagnosis::is_unavailable))
+    return false;
+  const auto obstacles = run.find_rollback_obstacles(faults);
+  return assess_rollback(state, obstacles) == Rollback::possible &&
+         std::ranges::all_of(obstacles.risks, is_known_defect);
 }
 
 // Returns whether the only changed server can be rolled back. Returns false if another server ran
@@ -123,7 +126,7 @@ StepState find_step_state(const RunState& state, const Step& step, const Failure
   const bool is_pending = failure.progress == Progress::pending;
   const bool reloads = type.effect == playbook::Effect::reloads_config;
   // A failed best-effort step has no impact (I29), and a reload in progress may yet succeed (I34).
-  const bool has_undone_itself = type.is_best_effort() && !failure.error.risks.empty() &&
+  const bool has_undone_itself = type.is_best_effort() && failure.needs_acceptance() &&
                                  failure.evidence != Evidence::crashed && has_changes;
   if (has_undone_itself || step.action == playbook::kMaintainHost || (reloads && is_pending))
     return StepState::not_revertible;
@@ -177,7 +180,7 @@ bool is_needed_for_quorum(Execution& run,
   const auto own = cluster::diagnose(now, step.node);
   if (own.is_out_of_service()) return false;
   // The replicas of a silent server are unknown.
-  if (own.health == cluster::Health::not_responding) return is_any_peer_faulty;
+  if (own.is_unknown()) return is_any_peer_faulty;
   return !run.steps.wait_for_quorum_without_node(step, run.options.immediate);
 }
 

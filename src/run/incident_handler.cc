@@ -44,7 +44,7 @@ Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step,
             "the tunnel was lost during step {}: {}", step.id, find_lost_tunnel(run_, step))));
   }
 
-  TRY(run_.record_failure(step, decision.failure, decision.response));
+  TRY(run_.record_failure(step, decision.failure, decision.incident));
   if (decision.response == Response::proceed) return EarlyOutcome();
   if (auto early = TRY(undo_step(step, decision))) return early;
   if (decision.incident.is_aborting &&

@@ -23,8 +23,18 @@ void migrate_to_format_2(base::Json&) {}
 // finds its accounts by name (cluster::AccountNames::keep()).
 void migrate_to_format_3(base::Json&) {}
 
+// Format 4 added the state `unobserved`, broken links, and whether an ending lists all streams. It
+// did not while a server was faulty.
+void migrate_to_format_4(base::Json& event) {
+  auto data = event["data"];
+  if (data["faulty_servers"].items().empty()) return;
+  data.set("jetstream_partial", true);
+  event.set("data", std::move(data));
+}
+
 // Each entry converts the format that is its index to the next one.
-constexpr std::array kMigrations = {migrate_to_format_1, migrate_to_format_2, migrate_to_format_3};
+constexpr std::array kMigrations = {
+    migrate_to_format_1, migrate_to_format_2, migrate_to_format_3, migrate_to_format_4};
 static_assert(kMigrations.size() == kJournalFormat, "each format needs a migration");
 
 }  // namespace

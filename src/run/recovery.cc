@@ -155,7 +155,7 @@ class NodeRecovery {
       }
       // The reload did not undo the change, so restart. The server still has clients, so use the
       // quorum checks of a rollback.
-      TRY(run_.record_failure(step, failure, Response::revert));
+      TRY(run_.record_failure(step, failure, {.evidence = Evidence::change_rejected}));
       return revert(Move::recover, true);
     }
 
@@ -172,7 +172,7 @@ class NodeRecovery {
       const auto done = execute(step);
       if (done) continue;
       if (done.failure().is_canceled()) return done.failure().error;
-      TRY(run_.record_failure(step, done.failure(), Response::pause));
+      TRY(run_.record_failure(step, done.failure(), {.step = StepState::not_revertible}));
       const auto text = fmt::format("{} was rolled back to {}, but {}",
                                     node_,
                                     run_.state().version_before(node_),

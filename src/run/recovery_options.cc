@@ -36,6 +36,12 @@ Arguments append_arguments(Arguments arguments, const Arguments& more) {
   return arguments;
 }
 
+Arguments accepting(Arguments arguments, const Arguments& risks) {
+  if (risks.empty()) return arguments;
+  return append_arguments(std::move(arguments),
+                          {"--accept", findings::value_that_accepts(risks, kMaxSubjectsToAccept)});
+}
+
 // The run's plan stores all credential sources except the sudo password file.
 Arguments with_sudo_password(const RunState& state, Arguments arguments) {
   const auto option = std::ranges::find(state.arguments, "--sudo-password-file");
@@ -43,20 +49,18 @@ Arguments with_sudo_password(const RunState& state, Arguments arguments) {
   return append_arguments(std::move(arguments), {option, option + 2});
 }
 
-bool can_roll_back(const RunState& state) {
-  if (const auto files = playbook::file_source_of(state.steps); !files.path.empty())
-    return !playbook::nodes_with_new_config(state.steps, state.done).empty();
-  const auto nodes = nodes_to_roll_back(state);
-  return state.command == "upgrade" && !keeps_release(state.steps) &&
-         state.request != ControlRequest::rollback && state.reason != Reason::drift &&
-         state.reason != Reason::findings && state.reason != Reason::superseded &&
-         !state.is_rollback_blocked && findings::with_id(state.findings, "no-rollback").empty() &&
-         std::ranges::any_of(nodes, [&](const auto& node) {
-           const auto phase = state.phase_of(node);
-           return is_changed(phase) ||
-                  (phase == NodePhase::restarting &&
-                   (state.reason == Reason::no_progress || state.reason == Reason::step_failed));
-         });
+// An abort undoes the change of a server that has not been restarted yet.
+bool is_rollback_worth_offering(const RunState& state) {
+  const auto is_restarted = [&](const auto& node) {
+    const auto phase = state.phase_of(node);
+    return is_changed(phase) ||
+           (phase == NodePhase::restarting &&
+            (state.reason == Reason::no_progress || state.reason == Reason::step_failed));
+  };
+  return !playbook::file_source_of(state.steps).path.empty() ||
+         (state.command == "upgrade" && state.request != ControlRequest::rollback &&
+          state.reason != Reason::drift && state.reason != Reason::findings &&
+          std::ranges::any_of(nodes_to_roll_back(state), is_restarted));
 }
 
 // A finished run cannot be resumed, but its command can be repeated.
@@ -72,7 +76,7 @@ bool is_worth_repeating(const RunState& state) {
 
 // An unfinished run only allows the restart of a faulty server, and a repair.
 std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
-  auto commands = state.remedies;
+  auto commands = state.ending.remedies;
   std::erase_if(commands, [&](const auto& command) {
     // The command that repeats a reload is offered separately.
     return state.phase == Phase::running ||
@@ -80,7 +84,7 @@ std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
             command == cluster::reload_command()) ||
            (state.phase != Phase::finished && !base::contains(command.arguments, "--only"));
   });
-  const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
+  const bool has_damage = std::ranges::any_of(state.ending.risks, [](const auto& risk) {
     return findings::id_of(risk) == cluster::kStreamDamaged.id;
   });
   if (has_damage) commands.push_back(repair_command());
@@ -90,7 +94,7 @@ std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
 std::string continue_label(const RunState& state) {
   // A risk has an option that accepts it, but a refused request must be fixed.
   const bool needs_repair =
-      (state.reason == Reason::findings ? state.failed && state.open_risks.empty()
+      (state.reason == Reason::findings ? state.failed && state.ending.risks.empty()
                                         : status_of(state, false) == Status::failed) ||
       state.reason == Reason::not_ready || state.reason == Reason::connection_lost;
   if (state.phase == Phase::finished)
@@ -186,6 +190,20 @@ cluster::RemedyCommand repair_command() {
   return {"To repair", {playbook::kRepair}};
 }
 
+Rollback assess_rollback(const RunState& state, const RollbackObstacles& obstacles) {
+  if (!playbook::file_source_of(state.steps).path.empty()) {
+    if (playbook::nodes_with_new_config(state.steps, state.done).empty())
+      return Rollback::nothing_to_undo;
+  } else if (keeps_release(state.steps) || state.reason == Reason::superseded) {
+    return Rollback::not_applicable;
+  } else if (nodes_to_roll_back(state).empty()) {
+    return Rollback::nothing_to_undo;
+  } else if (obstacles.is_blocked || !findings::with_id(state.findings, "no-rollback").empty()) {
+    return Rollback::blocked;
+  }
+  return obstacles.needs_repair ? Rollback::after_repair : Rollback::possible;
+}
+
 std::vector<RecoveryOption> recovery_options(const RunState& state) {
   if (state.run.empty()) return {};
   auto options = remedy_options(allowed_remedies(state), state.cluster_arguments, state.state_dir);
@@ -202,12 +220,11 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
   const bool can_continue = !is_finished || is_worth_repeating(state);
 
   if (can_continue) add(continue_label(state), continue_args);
-  if (can_continue && !state.open_risks.empty()) {
+  if (can_continue && !state.ending.risks.empty()) {
     // A run pauses with Reason::findings only if a rollback was refused.
-    add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
-        append_arguments(
-            state.reason == Reason::findings ? roll_back : continue_args,
-            {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));
+    add(state.ending.risks.size() == 1 ? "To accept the risk" : "To accept the risks",
+        accepting(state.reason == Reason::findings ? roll_back : continue_args,
+                  state.ending.risks));
   }
 
   const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
@@ -217,18 +234,13 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
 
   if (!is_finished && state.request != ControlRequest::abort)
     add(abort_label(state), {"abort", state.run});
-  if (!can_roll_back(state)) return options;
-  const std::string condition =
-      state.rollback_needs_repair || state.reason == Reason::connection_lost ? " once fixed" : "";
-  if (state.rollback_risks.empty()) {
-    add("To roll back" + condition, roll_back);
-  } else {
-    add("To roll back anyway" + condition,
-        append_arguments(
-            roll_back,
-            {"--accept",
-             findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
-  }
+  const auto verdict = assess_rollback(state, state.ending.rollback);
+  if (verdict < Rollback::after_repair || !is_rollback_worth_offering(state)) return options;
+  const auto& risks = state.ending.rollback.risks;
+  add(fmt::format("To roll back{}{}",
+                  risks.empty() ? "" : " anyway",
+                  verdict == Rollback::after_repair ? " once fixed" : ""),
+      accepting(roll_back, risks));
   return options;
 }
 

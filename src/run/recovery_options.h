@@ -15,6 +15,17 @@ struct RecoveryOption {
   std::string command;  // shell command: "natsctl resume 20261123-082216-demo-5c0f1e"
 };
 
+enum class Rollback {
+  not_applicable,  // the run changes no version, or another run has taken it over
+  nothing_to_undo,
+  blocked,
+  after_repair,
+  possible,  // with RollbackObstacles::risks
+};
+
+// Decides whether the run can be rolled back, for the failure policy, `rollback` and the summary.
+Rollback assess_rollback(const RunState& state, const RollbackObstacles& obstacles);
+
 // Returns the commands that the operator can run next, omitting any that natsctl would refuse.
 // A successful run only has those of its remedies. A run without a final event is treated as killed.
 std::vector<RecoveryOption> recovery_options(const RunState& state);

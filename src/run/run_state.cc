@@ -32,6 +32,19 @@ NodePhase phase_during(const playbook::ActionType& type) {
   return type.restarts_member() ? NodePhase::restarting : NodePhase::preparing;
 }
 
+// Each natsctl process measures only its own part of the run.
+Ending with_totals(Ending ending, Ending earlier) {
+  if (earlier.traffic)
+    ending.traffic = *earlier.traffic += ending.traffic.value_or(probe::ProbeResult());
+  auto& consumers = ending.consumers;
+  std::ranges::move(earlier.consumers.disconnected, std::back_inserter(consumers.disconnected));
+  if (earlier.consumers.longest_pause > consumers.longest_pause) {
+    consumers.longest_pause = earlier.consumers.longest_pause;
+    consumers.paused_consumer = earlier.consumers.paused_consumer;
+  }
+  return ending;
+}
+
 // Applies the data of one event to the state.
 struct Transition {
   RunState& state;
@@ -88,7 +101,16 @@ struct Transition {
     }
   }
 
-  void operator()(const ClusterSampled&) const {}
+  void operator()(const ClusterSampled& sample) const {
+    for (auto& [cause, link] : state.broken_links) {
+      if (!base::contains(sample.broken_links, cause)) link.since.reset();
+    }
+    for (const auto& cause : sample.broken_links) {
+      auto& [since, longest] = state.broken_links[cause];
+      since = since.value_or(event.time);
+      longest = std::max<base::nanoseconds>(longest, event.time - *since);
+    }
+  }
 
   void operator()(const ServersObserved& observed) const {
     for (const auto& [node, server] : observed.servers)
@@ -170,6 +192,7 @@ struct Transition {
   void operator()(const StepFailed& failure) const {
     state.failed = event.step;
     state.failure = failure;
+    state.failures.push_back(event);
     state.current.reset();
     state.message = event.text;
   }
@@ -240,6 +263,10 @@ struct Transition {
       if (!state.servers.contains(node)) state.may_have_missed_exit = true;
     }
     if (!state.failed) state.lost_messages += state.newly_lost_messages;
+    // A natsctl that was killed has left no other record of its traffic.
+    auto& traffic = state.ending.traffic;
+    if (state.newly_lost_messages > 0)
+      (traffic ? *traffic : traffic.emplace()).handover.lost += state.newly_lost_messages;
     state.newly_lost_messages = 0;
     // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled
     // it.
@@ -307,6 +334,8 @@ struct Transition {
     state.unanswered.reset();
     state.question.reset();
     state.hold.reset();
+    for (auto& [cause, link] : state.broken_links)
+      link.since.reset();
   }
 
   void stop(Phase phase, const Ending& ending) const {
@@ -314,14 +343,7 @@ struct Transition {
     state.phase = phase;
     state.reason = ending.reason;
     state.message = event.text;
-    state.open_risks = ending.risks;
-    state.is_rollback_blocked = ending.is_rollback_blocked;
-    state.rollback_needs_repair = ending.rollback_needs_repair;
-    state.rollback_risks = ending.rollback_risks;
-    state.follow_ups = ending.follow_ups;
-    state.impact = ending.impact;
-    state.remedies = ending.remedies;
-    state.canary = ending.canary;
+    state.ending = with_totals(ending, state.ending);
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =
         exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;

@@ -31,6 +31,11 @@ struct Question {
   std::string text = {};
 };
 
+struct BrokenLink {
+  std::optional<base::WallTime> since = {};  // unset once the link works again
+  base::nanoseconds longest{};
+};
+
 struct RunState {
   std::string run;
   std::string cluster;
@@ -49,17 +54,12 @@ struct RunState {
   cluster::Baseline before;
   std::optional<cluster::JetStreamBaseline> at_last_stop;  // taken at the latest server stop
   Phase phase = Phase::running;
-  std::optional<Reason> reason;         // why the run last stopped; nullopt if running or killed
-  std::string message;                  // describes the last stop or a later failure
-  std::vector<std::string> open_risks;  // risks that must be accepted to continue
-  bool is_rollback_blocked = false;     // as of the last stop
-  bool rollback_needs_repair = false;
-  std::vector<std::string> rollback_risks;
-  std::vector<std::string> follow_ups;
-  std::vector<std::string> impact;
-  std::vector<cluster::RemedyCommand> remedies;
-  findings::Findings findings;           // from preflight checks and steps
-  std::vector<std::string> canary = {};  // see Ending::canary
+  std::optional<Reason> reason;  // why the run last stopped; nullopt if running or killed
+  std::string message;           // describes the last stop or a later failure
+  Ending ending;  // of the last stop, with the traffic and the consumers of the whole run
+  std::vector<Event> failures;                     // each step that has failed, oldest first
+  std::map<std::string, BrokenLink> broken_links;  // by cause
+  findings::Findings findings;                     // from preflight checks and steps
   findings::Findings inconclusive = {};  // the open verdicts of the latest canary analysis
   findings::Acceptances accepted;
 

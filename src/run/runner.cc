@@ -1,26 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
-#include "actions/clients/reconnects.h"
-#include "actions/common/best_effort.h"
 #include "actions/common/server.h"
-#include "actions/jetstream/replica_conflicts.h"
-#include "base/contains.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/check_table.h"
-#include "checks/jetstream_checks.h"
 #include "checks/late_incompatibility.h"
-#include "cluster/cluster_diagnosis.h"
-#include "cluster/damage.h"
-#include "cluster/data_loss.h"
-#include "cluster/io/compare_streams.h"
-#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
-#include "plan/temp_node.h"
 #include "platform/fact_cache.h"
-#include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
@@ -28,14 +15,9 @@
 #include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
 #include "run/approval.h"
-#include "run/consumer_recovery.h"
-#include "run/impact.h"
-#include "run/recovery_options.h"
-#include "run/status.h"
+#include "run/ending.h"
 
 #include <algorithm>
-#include <iterator>
-#include <map>
 
 #include <fmt/format.h>
 
@@ -45,162 +27,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 using playbook::Step;
-
-namespace {
-
-ConsumerReport report_consumers(const RunnerContext& context) {
-  auto report =
-      context.consumer_recovery != nullptr ? context.consumer_recovery->report() : ConsumerReport();
-  const auto delays = context.flows->consumer_delays();
-  for (const auto& consumer : delays.stalled) {
-    if (!base::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
-  }
-  report.longest_pause = std::chrono::duration_cast<base::milliseconds>(delays.longest);
-  report.paused_consumer = delays.longest_of;
-  return report;
-}
-
-// A run that has kept conflicting replicas does not exit with 0, even if it was aborted (I31).
-Outcome unless_replicas_conflict(const Execution& run, Outcome outcome) {
-  if (!outcome.is_recorded || exit_code_of(outcome.reason) != kSuccess) return outcome;
-  std::map<std::string, findings::Finding> latest;
-  for (const auto& found :
-       findings::with_id(run.state().findings, actions::kConflictingReplicas.id))
-    latest[found.subject] = found;
-  findings::Findings open;
-  for (const auto& [key, original] : run.state().scaled) {
-    if (const auto at = latest.find(cluster::path_of(key)); at != latest.end())
-      open.push_back(at->second);
-  }
-  const auto passed = findings::refusal(open, run.context.plan.policy.accept);
-  if (passed) return outcome;
-  return Outcome::finished(Reason::replicas_kept, passed.error().what)
-      .unless_accepted(passed.error().risks);
-}
-
-// Returns the state of the streams for the summary; empty without JetStream.
-cluster::Baseline read_final_streams(const Execution& run, Reason reason) {
-  const auto& state = run.state();
-  const auto before = state.before.find(cluster::kWholeCluster);
-  if (before == state.before.end() || !before->second.jetstream) return {};
-
-  auto& poller = run.context.poller;
-  cluster::Baseline result;
-  auto& last = result[cluster::kWholeCluster].jetstream;
-  last =
-      cluster::make_later_baseline(poller.cached(), *before->second.jetstream, state.at_last_stop);
-  if (reason != Reason::succeeded && !is_rolled_back(reason)) return result;
-
-  // Compare inconclusive streams again, because an in-flight message may explain the difference.
-  const auto is_in_doubt = [&](const std::string& key) {
-    return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
-  };
-  const auto again =
-      cluster::compare_streams(poller, {&state.accepted, &state.before}, {}, is_in_doubt);
-  for (auto& [key, stream] : last->streams)
-    stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
-  return result;
-}
-
-// The summary must not suggest a rollback that would be refused. The full checks are slow, so they
-// run only after a failure.
-void preview_rollback(const Execution& run,
-                      const std::vector<cluster::Diagnosis>& faults,
-                      Ending& ending) {
-  ending.is_rollback_blocked = run.is_rollback_blocked();
-  if (ending.is_rollback_blocked ||
-      (ending.reason != Reason::step_failed && ending.reason != Reason::clients_missing &&
-       ending.reason != Reason::application_errors))
-    return;
-  for (const auto& obstacle : run.find_rollback_obstacles(faults)) {
-    ending.is_rollback_blocked |= obstacle.severity == findings::Severity::error;
-    ending.rollback_risks.push_back(findings::entry_for(obstacle));
-  }
-}
-
-// Returns whether a rollback would wait for a fault. It starts a changed server that is down, and
-// replaces one that has not come up.
-bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
-  if (!fault.is_unavailable()) return fault.is_about_links();
-  if (fault.health == cluster::Health::down)
-    return !base::contains(nodes_to_roll_back(state), fault.node);
-  return fault.health == cluster::Health::isolated ||
-         state.phase_of(fault.node) != NodePhase::restarting;
-}
-
-// Returns whether a host or platform has failed one of the requests that a rollback makes too.
-bool has_request_failed(const RunState& state, const Outcome& outcome) {
-  const auto* step = state.failed ? state.find(*state.failed) : nullptr;
-  const auto& failure = outcome.failure;
-  return step != nullptr && step->type().changes() && !step->type().is_opaque() && failure &&
-         failure->evidence == Evidence::none && !failure->has_waited &&
-         failure->progress != Progress::pending && failure->error.risks.empty();
-}
-
-std::vector<std::string> find_faulty_servers(const Execution& run,
-                                             const std::vector<cluster::Diagnosis>& faults,
-                                             const Outcome& outcome) {
-  auto names = run.state().crashed;
-  std::erase_if(names, [&](const auto& node) {
-    return run.context.plan.policy.accept.covers(kServerCrashed.id, node);
-  });
-  for (const auto& fault : faults) {
-    if (fault.is_unavailable()) names.insert(fault.node);
-  }
-  if (outcome.failure && !outcome.failure->server.empty()) names.insert(outcome.failure->server);
-  return {names.begin(), names.end()};
-}
-
-// Returns the lasting problems that are not about one server.
-std::vector<cluster::Diagnosis> find_lasting_problems(const Execution& run,
-                                                      const cluster::Snapshot& now) {
-  auto problems = cluster::diagnose_cluster(run.context.plan, now);
-  std::erase_if(problems, [](const auto& problem) { return problem.is_transient(); });
-  return problems;
-}
-
-// A replica that is cut off from its leader looks damaged, but needs neither a repair nor an
-// acceptance. A resumed run compares the replicas again.
-void drop_symptoms(std::vector<std::string>& risks,
-                   const std::vector<cluster::Diagnosis>& problems) {
-  if (std::ranges::count(problems, cluster::Health::no_route, &cluster::Diagnosis::health) == 0)
-    return;
-  std::erase_if(risks, [](const auto& risk) {
-    const auto id = findings::id_of(risk);
-    return id == cluster::kStreamDamaged.id || id == cluster::kStreamUnhealthy.id;
-  });
-}
-
-findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
-  findings::Findings found;
-  for (const auto& consumer : flows.consumers_in_doubt())
-    found.push_back(cluster::kMessagesSkipped.at(
-        consumer, "The consumer may have missed messages while it was stalled."));
-  return found;
-}
-
-cluster::Outages outages_so_far(const Execution& run) {
-  auto outages = run.context.flows->outages();
-  const auto& events = run.recorder.events();
-  const auto paused = std::find_if(events.rbegin(), events.rend(), std::mem_fn(&Event::ending));
-  if (paused != events.rend()) outages.merge(paused->ending()->outages);
-  return outages;
-}
-
-// Adds what the run has seen of the applications and the streams.
-void add_measurements(Ending& ending, Execution& run, const Outcome& outcome) {
-  const auto applications = actions::count_applications(run.recorder.directory());
-  ending.applications = {.expected = applications.expected,
-                         .reconnected = applications.reconnected,
-                         .instances = applications.instances,
-                         .instances_reconnected = applications.instances_reconnected};
-  ending.canary = run.summarize_canary(outcome);
-  ending.consumers = report_consumers(run.context);
-  if (run.options.traffic) ending.traffic = run.options.traffic();
-  ending.jetstream = read_final_streams(run, outcome.reason);
-}
-
-}  // namespace
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
   started.controls = run_.options.controls;
@@ -253,7 +79,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
     outcome = incidents_.interrupt();
     if (outcome) outcome->is_recorded = state().phase != Phase::finished;
   }
-  return end(TRY(std::move(outcome)));
+  return record_ending(run_, TRY(std::move(outcome)));
 }
 
 Result<Outcome> Runner::execute_steps() {
@@ -501,86 +327,6 @@ std::optional<std::string> Runner::find_lost_messages() const {
       base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
 }
 
-// Returns the manual follow-up tasks for the restarted members, without duplicates (I26).
-std::vector<std::string> Runner::collect_follow_ups() const {
-  const auto now = run_.context.poller.cached();
-  std::vector<const plan::Node*> nodes;
-  const auto is_restarted = [&](const std::string& node) {
-    return (state().predecessor && state().predecessor->server_ids.contains(node)) ||
-           std::ranges::any_of(state().steps.list, [&](const Step& step) {
-             return step.node == node && step.type().restarts_member() &&
-                    state().ever_touched.contains(step.id);
-           });
-  };
-  for (const auto& node : run_.context.plan.nodes) {
-    const auto* sample = now.find(node.name);
-    // Skip unresponsive servers: their hosts may be down, which would delay the end of the run.
-    if (sample != nullptr && !sample->varz) continue;
-    if (is_restarted(node.name)) nodes.push_back(&node);
-  }
-  return platform::collect_sentences(nodes, [&](const plan::Node& node) {
-    return run_.context.executors.at(node.name)->manual_follow_ups();
-  });
-}
-
-// Removes what a finished run no longer needs. Returns what remains for the operator (I16).
-std::vector<std::string> Runner::clean_up(const Outcome& outcome) {
-  std::vector<std::string> left;
-  const bool has_shrunk = actions::has_shrunk(state().scaled);
-  if (!outcome.is_final) {
-    if (!state().scaled.empty())
-      left.emplace_back(
-          has_shrunk ? "A stream will have only one replica until the run is resumed or aborted."
-                     : "Streams keep their additional replicas until the run ends.");
-    return left;
-  }
-
-  if (has_shrunk) {
-    left.push_back(fmt::format(
-        "Replicas are missing for {}. The next run will add them, or you can add them with: {}",
-        actions::name_groups(actions::keys_of(state().scaled)),
-        actions::restore_commands(state().scaled, run_.recorder.directory())));
-  } else if (outcome.reason == Reason::replicas_kept) {
-    left.push_back(fmt::format("Additional replicas remain for {}. Do not remove them by hand.",
-                               actions::name_groups(actions::keys_of(state().scaled))));
-  } else if (!state().scaled.empty()) {
-    left.push_back(
-        fmt::format("Additional replicas remain for {}. The next run will remove them. To do it "
-                    "yourself, wait until all replicas are current and identical, then run: {}",
-                    actions::name_groups(actions::keys_of(state().scaled)),
-                    actions::restore_commands(state().scaled, run_.recorder.directory())));
-  }
-
-  if (outcome.reason == Reason::succeeded) {
-    for (const auto& note : findings::with_id(state().findings, checks::kStillReferenced.id))
-      left.push_back(note.what);
-  }
-  if (const auto& paused = state().paused_run; paused && state().scaled.empty()) {
-    left.push_back(fmt::format("The run started by {} is still paused. To continue it:\n  {}",
-                               paused->user,
-                               command_line(state().state_dir, {"resume", paused->run})));
-  }
-
-  if (const auto removed = run_.remove_temp_node_files(); !removed)
-    left.push_back(removed.error().what);
-  const auto& temp = run_.context.plan.temp_node;
-  if (!temp || state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused ||
-      plan::is_watched_through_temp_node(run_.context.plan))
-    return left;
-  const auto now = run_.context.poller.fetch(cluster::Freshness::health(temp->node.name));
-  const auto* sample = now.find(temp->node.name);
-  const bool responds =
-      sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name;
-  if (responds || (state().has_temp_node() && (sample == nullptr || !sample->refused))) {
-    left.push_back(
-        fmt::format("The temporary node {} {}. Remove it with: {}",
-                    temp->node.name,
-                    responds ? "is still running " + sample->varz->version : "may still be running",
-                    command_line(state().state_dir, {"remove-temp-node", state().plan_file})));
-  }
-  return left;
-}
-
 // Makes the changes permanent, so that the platform starts the same version next time (I26).
 EarlyOutcome Runner::finish_changes() {
   if (state().command != kUpgrade || !playbook::operation_of(state().steps).is_rolling) return {};
@@ -626,77 +372,6 @@ Result<Outcome> Runner::final_outcome() {
         .unless_accepted(passed.error().risks);
   }
   return run_.finish_unless_clients_missing(Reason::succeeded, state().verified);
-}
-
-// Records the outcome, with the traffic ledger and the final state of JetStream.
-Result<Outcome> Runner::end(Outcome outcome) {
-  outcome = unless_replicas_conflict(run_, std::move(outcome));
-  const auto now = run_.context.poller.cached();
-  // Another run may have stopped a server, and a lost connection says nothing about any.
-  const bool can_diagnose =
-      outcome.is_recorded && !run_.leases.conflict() && outcome.reason != Reason::locked &&
-      outcome.reason != Reason::connection_lost && outcome.reason != Reason::interrupted;
-  const auto faults =
-      can_diagnose ? TRY(run_.exits.diagnose(now)) : std::vector<cluster::Diagnosis>();
-  // The run must not succeed if a server has crashed since the final verification (I37).
-  if (const auto no_crash = run_.exits.check_no_crash();
-      !no_crash && outcome.reason == Reason::succeeded)
-    outcome = Outcome::paused(Reason::step_failed, no_crash.failure().error.what)
-                  .after(no_crash.failure());
-
-  const auto problems =
-      can_diagnose ? find_lasting_problems(run_, now) : std::vector<cluster::Diagnosis>();
-  drop_symptoms(outcome.risks, problems);
-  Ending ending{.reason = outcome.reason, .risks = outcome.risks};
-  base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
-  preview_rollback(run_, faults, ending);
-  ending.faulty_servers = find_faulty_servers(run_, faults, outcome);
-  const auto blocks = [&](const auto& fault) { return blocks_rollback(state(), fault); };
-  ending.rollback_needs_repair = has_request_failed(state(), outcome) ||
-                                 std::ranges::any_of(faults, blocks) ||
-                                 std::ranges::any_of(problems, blocks);
-  ending.outages = outages_so_far(run_);
-
-  const auto doubts = find_skipped_messages(*run_.context.flows);
-  if (!doubts.empty() && outcome.is_recorded)
-    TRY(run_.recorder.record({.data = FindingsRecorded{doubts}}));
-
-  if (!run_.leases.conflict()) {
-    ending.impact = describe_impact(state(),
-                                    {.reason = outcome.reason,
-                                     .risks = outcome.risks,
-                                     .stalls = run_.context.flows->stalls(),
-                                     .lag = outcome.failure ? outcome.failure->lag : gates::Lag(),
-                                     .faults = faults,
-                                     .problems = problems,
-                                     .outages = ending.outages,
-                                     .now = now,
-                                     .kept_for_quorum = outcome.kept_for_quorum,
-                                     .is_rollback_blocked = ending.is_rollback_blocked});
-    ending.remedies = cluster::commands_of(faults);
-    std::ranges::move(cluster::commands_of(problems), std::back_inserter(ending.remedies));
-    ending.follow_ups = clean_up(outcome);
-    std::ranges::move(collect_follow_ups(), std::back_inserter(ending.follow_ups));
-    auto mixed = is_rolled_back(outcome.reason) ? describe_servers_not_rolled_back(state()) : "";
-    if (!mixed.empty()) ending.follow_ups.push_back(std::move(mixed));
-  }
-
-  add_measurements(ending, run_, outcome);
-
-  // Release the leases first: after the final event no process would release them.
-  const bool had_record = state().is_recorded;
-  const auto unreleased = TRY(run_.release_lease(outcome));
-  if (outcome.is_final && had_record && !unreleased.empty()) {
-    ending.follow_ups.push_back(
-        fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
-                    "will show as unfinished until the next run.",
-                    base::join(unreleased, ", "),
-                    base::format_duration(Leases::kDuration)));
-  }
-
-  const auto data = outcome.is_final ? EventData(RunFinished{ending}) : RunPaused{ending};
-  if (outcome.is_recorded) TRY(run_.recorder.record({.text = outcome.text, .data = data}));
-  return outcome;
 }
 
 }  // namespace run

@@ -65,11 +65,8 @@ class Runner {
   base::Result<EarlyOutcome> repeat_verification();
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
-  std::vector<std::string> collect_follow_ups() const;
-  std::vector<std::string> clean_up(const Outcome& outcome);
   EarlyOutcome finish_changes();
   base::Result<Outcome> final_outcome();
-  base::Result<Outcome> end(Outcome outcome);
 
   Execution run_;
   IncidentHandler incidents_{run_};

@@ -516,7 +516,7 @@ StepResult StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
       TRY(guard_.before_effect(step));
       return exits_.expect_exit(step.node);
     }
-    checks_quorum = diagnosis.health != cluster::Health::not_responding;
+    checks_quorum = !diagnosis.is_unknown();
   }
 
   auto check = step;

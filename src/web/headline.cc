@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/headline.h"
 
-#include "output/run_summary.h"
 #include "playbook/playbook.h"
-#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -50,28 +48,6 @@ std::string describe_current_step(const PageState& page) {
   return fmt::format("The {} step is in progress.", step->action);
 }
 
-std::string describe_failure(const PageState& page) {
-  const auto reason = *page.state().reason;
-  const auto* step = page.failed_step();
-  if (step == nullptr) return std::string(description_of(reason).meaning);
-  if (step->node.empty()) return fmt::format("The step {} failed.", step->action);
-  const bool is_start = playbook::action_type(step->action).starts_server();
-  const auto* consequence =
-      reason == Reason::recovery_failed ? ", and could not be rolled back to its previous version"
-      : page.returned.contains(step->node) ? ", and was rolled back to its previous version"
-                                           : "";
-  return fmt::format("{} did not {}{}.",
-                     step->node,
-                     is_start ? "become healthy after starting" : "complete step " + step->action,
-                     consequence);
-}
-
-// Says whether the cluster is still serving clients or needs intervention, based on the exit code.
-std::string describe_urgency(Reason reason) {
-  if (exit_code_of(reason) == run::kManualIntervention) return "Manual intervention is required.";
-  return exit_code_of(reason) == run::kFailed ? "The cluster is still serving clients." : "";
-}
-
 std::vector<std::string> details_of(const PageState& page, Status status) {
   const auto& state = page.state();
   switch (status) {
@@ -82,22 +58,8 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
     case Status::held:
       return {describe_progress(state),
               "No more servers will be stopped until the hold is released."};
-    case Status::killed:
-      return {"natsctl was killed, or it was still running when this report was written.",
-              run::describe_servers(state)};
-    case Status::succeeded:
-      return {as_sentence(state.message),
-              as_sentence(output::describe_verification(state, page.ending)),
-              as_sentence(output::describe_consumer_impact(page.ending.consumers))};
-    case Status::rolled_back:
-      return {std::string(description_of(*state.reason).meaning),
-              run::describe_servers(state),
-              as_sentence(output::describe_verification(state, page.ending))};
-    case Status::failed:
-      return {
-          describe_failure(page), run::describe_servers(state), describe_urgency(*state.reason)};
     default:
-      return {std::string(description_of(*state.reason).meaning), run::describe_servers(state)};
+      return {};  // the summary has them
   }
 }
 
@@ -114,9 +76,6 @@ Headline headline_of(const PageState& page) {
   Headline headline{.status = status,
                     .title = subject_of(state) + " " + predicate_of(page, status),
                     .details = details_of(page, status)};
-  std::ranges::move(output::describe_exits(state), std::back_inserter(headline.details));
-  if (state.reason)
-    std::ranges::transform(state.canary, std::back_inserter(headline.details), as_sentence);
   std::erase(headline.details, "");
   if (status == Status::held) headline.cause = *state.hold;
   if (status == Status::failed || page.failed_step() != nullptr) headline.cause = state.message;

@@ -30,7 +30,7 @@ inline constexpr std::array<std::string_view, 9> kStatusNames = {"running",
 struct Headline {
   Status status = Status::running;
   std::string title = {};                 // "The upgrade of prod to 2.10.27 failed at nats2"
-  std::vector<std::string> details = {};  // whole sentences
+  std::vector<std::string> details = {};  // whole sentences; none once the run has stopped
   std::string cause = {};                 // the raw error message; may span several lines
 };
 

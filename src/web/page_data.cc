@@ -4,7 +4,6 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "run/control_request.h"
-#include "run/recovery_options.h"
 #include "web/headline.h"
 
 #include <algorithm>
@@ -194,8 +193,8 @@ std::string style_of(std::optional<cluster::Health> health) {
   if (health == cluster::Health::healthy) return "done";
   // A server does not respond while the run restarts it.
   const cluster::Diagnosis diagnosis{{}, *health};
-  const bool may_be_restarting = diagnosis.is_transient() || health == cluster::Health::down ||
-                                 health == cluster::Health::not_responding;
+  const bool may_be_restarting =
+      diagnosis.is_transient() || health == cluster::Health::down || diagnosis.is_unknown();
   return may_be_restarting ? "undone" : "failed";
 }
 
@@ -251,14 +250,25 @@ Json findings_json(const run::RunState& state) {
   return list;
 }
 
-// Adds what the operator can do now: `buttons` during the run, `left` and `commands` after it.
-void add_next_steps(Json& data, const PageState& page) {
+// While the run is executing, only what has already happened is certain.
+Json summary_json(const PageState& page, const run::Summary& summary) {
+  auto list = Json::array();
+  for (const auto& one : summary.statements) {
+    if (is_executing(page) && one.topic < run::Topic::outage) continue;
+    list.push(Json::object({{"topic", one.label()},
+                            {"text", one.text},
+                            {"warning", one.tone == run::Tone::warning},
+                            {"detail", one.tone == run::Tone::detail}}));
+  }
+  return list;
+}
+
+// Adds what the operator can do now: `buttons` during the run, and `commands` after it.
+void add_next_steps(Json& data, const PageState& page, const run::Summary& summary) {
   const auto& state = page.state();
   auto buttons = Json::array();
   auto commands = Json::array();
-  auto left = state.follow_ups;
   if (is_executing(page)) {
-    left.clear();
     using Request = run::ControlRequest;
     for (const auto request : {Request::approve, Request::pause, Request::abort}) {
       // A request replaces the pending one, but an abort must not become a pause.
@@ -267,14 +277,12 @@ void add_next_steps(Json& data, const PageState& page) {
       if (!is_asked && !run::rejection_reason(request, state, true)) buttons.push(name_of(request));
     }
   } else {
-    if (state.has_temp_node()) left.emplace_back("The temporary node is still running.");
-    for (const auto& option : run::recovery_options(state))
+    for (const auto& option : summary.next)
       commands.push(Json::object({{"purpose", option.purpose}, {"command", option.command}}));
   }
 
   data.set("buttons", std::move(buttons));
   data.set("commands", std::move(commands));
-  data.set("follow_ups", left);
   if (is_executing(page) && page.pending && page.pending->request != state.request) {
     data.set(
         "pending",
@@ -295,8 +303,6 @@ Json record_json(const PageState& page) {
   if (state.reason) add("Result", output::describe_result(state));
   for (const auto& change : state.changes)
     add("Change", change);
-  add("Test traffic", output::traffic_sentence(page.result.traffic));
-  add("JetStream", output::jetstream_summary(page.result));
   add("Playbook", state.playbook);
   add("Temporary node", state.steps.temp_node);
   for (const auto& skipped : state.steps.skipped)
@@ -346,7 +352,9 @@ Json page_data(const PageState& page, base::WallTime now) {
   data.set("nodes", nodes_json(page));
   data.set("charts", page.timeline.to_json());
   data.set("record", record_json(page));
-  add_next_steps(data, page);
+  const auto summary = summarize(state);
+  data.set("summary", summary_json(page, summary));
+  add_next_steps(data, page, summary);
   add_steps(data, page, now);
   return data;
 }

@@ -51,8 +51,6 @@ void PageState::apply(const run::Event& event) {
     if (recovery->recovered && recovery->restarted) returned.insert(event.node);
   } else if (event.is<run::StepStarted>()) {
     if (!is_returning(state().phase_of(event.node))) returned.erase(event.node);
-  } else if (const auto* stop = event.ending()) {
-    ending = *stop;
   }
 }
 

@@ -29,7 +29,6 @@ struct PageState {
   output::RunResult result;
   Timeline timeline;
   std::string natsctl;  // natsctl version
-  run::Ending ending;   // how the run most recently stopped
   std::vector<OperatorAction> interventions;
   std::map<std::string, std::string> first_versions;  // by node
   // Servers that were rolled back and have not been changed since.

@@ -162,7 +162,7 @@ class ServerContract {
 
     REQUIRE(executor.signal(Signal::kill, process_of("B")));
     await("a cluster without B", [&] {
-      return sample("B").refused && varz_of("A").remotes == 1 && !meta_leader().empty();
+      return sample("B").is_port_closed() && varz_of("A").remotes == 1 && !meta_leader().empty();
     });
     call("sys", "$JS.API.SERVER.REMOVE", R"({"peer":"B"})");
     await("a smaller meta group",

@@ -248,7 +248,7 @@ cluster::Sample FakeCluster::sample(const std::string& name, base::Time taken) c
   sample.node = name;
   sample.taken = taken;
   if (!server.up || server.hangs) {
-    sample.refused = !server.up;
+    sample.contact = server.up ? cluster::Contact::answered : cluster::Contact::port_closed;
     sample.error = server.up ? "connected, but no response within 1s" : "connection refused";
     return sample;
   }

@@ -645,7 +645,7 @@ void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
   // The server may have disconnected the last clients itself, and exited.
   if (!drained.incomplete_reason.empty()) {
     const auto now = context.poller.fetch(cluster::Freshness::health(node.name));
-    if (const auto* sample = now.find(node.name); sample != nullptr && sample->refused)
+    if (const auto* sample = now.find(node.name); sample != nullptr && sample->is_port_closed())
       drained.incomplete_reason.clear();
   }
   add_drain_notes(context, drained, "in lame duck mode, ");

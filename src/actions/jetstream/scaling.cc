@@ -142,7 +142,7 @@ Result<void> check_no_member_is_down(Context& context) {
   const auto now = context.poller.fetch(cluster::Freshness::health());
   for (const auto& node : context.plan.nodes) {
     const auto* sample = now.find(node.name);
-    if (sample != nullptr && sample->refused)
+    if (sample != nullptr && sample->is_port_closed())
       return Error(ErrorCode::refused, node.name + " is down");
   }
   return {};

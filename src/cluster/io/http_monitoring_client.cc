@@ -133,6 +133,7 @@ Result<Json> HttpMonitoringClient::request(MonitoringEndpoint endpoint,
       .max_response_bytes = endpoint == MonitoringEndpoint::jsz ? kMaxJszBytes : kMaxResponseBytes,
       .is_path_encoded = true};
   const auto response = send(get);
+  has_access_ = response.failure != Failure::unreachable;
   if (response.failure != Failure::none) return make_error(response, get);
   if (endpoint == MonitoringEndpoint::healthz) return parse_health(response);
   if (response.status != 200) {

@@ -5,6 +5,7 @@
 #include "net/http_client.h"
 #include "plan/plan.h"
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -27,11 +28,14 @@ class HttpMonitoringClient final : public MonitoringClient {
                                    const base::Json& options,
                                    base::nanoseconds timeout) override;
 
+  bool has_access() const override { return has_access_; }
+
  private:
   net::HttpResponse send(const net::HttpRequest& request);
 
   const std::string base_path_;
   const net::HttpClient::Server server_;
+  std::atomic<bool> has_access_ = true;
   std::mutex mutex_;  // protects idle_
   std::vector<std::unique_ptr<net::HttpClient>> idle_;
 };

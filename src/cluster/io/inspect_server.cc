@@ -17,9 +17,8 @@ Inspection inspect_process(const plan::Node& node,
   if (facts->running) return {.is_running = true};
 
   // A process is looked up by its address, so a mistake in the plan can hide it.
-  const bool is_down = (sample != nullptr && sample->refused) ||
-                       platform::traits_of(node.executor).has_own_network ||
-                       !net::tunnel_status(std::vector{node}).failure.empty();
+  const bool is_down = (sample != nullptr && sample->contact != Contact::silent) ||
+                       platform::traits_of(node.executor).has_own_network;
   if (!is_down) return {};
   Inspection inspection{.is_running = false, .is_pod = platform::uses_pod_template(node)};
   if (const auto exit = executor.find_exit({}); exit && *exit != platform::ServerExit())

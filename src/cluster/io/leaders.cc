@@ -82,7 +82,7 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
   const auto* system = poller.system();
   if (system && is_domain_of_temp_node(plan, snapshot, domain)) {
     const auto* temp = snapshot.find(plan.temp_node->node.name);
-    const bool may_run = system->settings().generated && !(temp && temp->refused);
+    const bool may_run = system->settings().generated && !(temp && temp->is_port_closed());
     if (may_run || (temp && gives_access(*temp)))
       return JetStreamApi::of_every_account(temp_node_settings(*plan.temp_node));
   }

@@ -69,6 +69,9 @@ class MonitoringClient {
                                            const base::Json& options,
                                            base::nanoseconds timeout) = 0;
 
+  // Returns false if the last request could not be sent. Its error then names the obstacle.
+  virtual bool has_access() const { return true; }
+
   // Returns the size above which a response must not be requested.
   virtual std::uint64_t max_response_bytes() const { return UINT64_MAX; }
 };

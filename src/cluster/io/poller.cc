@@ -256,8 +256,9 @@ struct Poller::State {
     while (earlier.size() > 1 && sample.taken - earlier[1].taken > kept_for)
       earlier.pop_front();
     poller.finished = base::current_clock().now();
-    poller.silence = sample.varz || sample.refused ? base::nanoseconds()
-                                                   : poller.silence + (poller.finished - started);
+    poller.silence = sample.varz || sample.is_port_closed()
+                         ? base::nanoseconds()
+                         : poller.silence + (poller.finished - started);
     poller.latest = std::move(sample);
     poller.completed = requested;
     outdate_renamed_samples();
@@ -413,6 +414,7 @@ Snapshot Poller::fetch_once(const Freshness& freshness) {
       sample.node = request.poller->node.name;
       sample.taken = state_->clock.now();
       sample.error = is_silent(request) ? request.poller->latest->error : "the poll was canceled";
+      sample.contact = is_silent(request) ? request.poller->latest->contact : Contact::no_access;
     }
     // Drop stale JetStream data if the poll failed before it reached /jsz.
     if (sample.jetstream && sample.jetstream->requested < jetstream_after) sample.jetstream.reset();

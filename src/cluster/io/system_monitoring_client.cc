@@ -40,6 +40,15 @@ SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node
 Result<Json> SystemMonitoringClient::request(MonitoringEndpoint endpoint,
                                              const Json& options,
                                              base::nanoseconds timeout) {
+  const auto connected = system_.connected_server();
+  has_access_ = static_cast<bool>(connected);
+  if (!connected) {
+    const bool is_down = connected.error().code != ErrorCode::refused &&
+                         unresponsive_error().code == ErrorCode::refused;
+    return is_down ? Error(ErrorCode::refused, "connection refused")
+                   : Error(ErrorCode::io, connected.error().what);
+  }
+
   const auto ask = [&](const std::string& id) -> Result<Json> {
     auto response = system_.request_server(id, request_name(endpoint), options, timeout);
     if (!response) return to_monitoring_error(response.error());

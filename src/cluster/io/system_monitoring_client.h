@@ -6,6 +6,7 @@
 #include "cluster/io/system_account.h"
 #include "plan/plan.h"
 
+#include <atomic>
 #include <mutex>
 #include <string>
 
@@ -26,6 +27,8 @@ class SystemMonitoringClient final : public MonitoringClient {
                                    const base::Json& options,
                                    base::nanoseconds timeout) override;
 
+  bool has_access() const override { return has_access_; }
+
   // A server closes a client or route connection that has more data pending.
   // Source: nats-server server/const.go, MAX_PENDING_SIZE.
   std::uint64_t max_response_bytes() const override { return base::limits::kSystemReply.value; }
@@ -39,6 +42,7 @@ class SystemMonitoringClient final : public MonitoringClient {
 
   SystemAccount& system_;
   plan::Node node_;
+  std::atomic<bool> has_access_ = true;
   std::mutex mutex_;  // protects id_
   std::string id_;    // empty: unknown
 };

@@ -251,7 +251,10 @@ class Poll {
     auto varz = fetch_endpoint<nats::Varz>(server_, MonitoringEndpoint::varz);
     sample_.taken = clock_.now();
     const base::nanoseconds duration = sample_.taken - started_;
-    sample_.refused = !varz && varz.error().code == ErrorCode::refused;
+    sample_.contact = varz                                      ? Contact::answered
+                      : varz.error().code == ErrorCode::refused ? Contact::port_closed
+                      : server_.has_access()                    ? Contact::silent
+                                                                : Contact::no_access;
     const bool is_responding = store(sample_.varz, std::move(varz));
     if (!sample_.varz) return is_responding;
     history_.round_trip = std::min(duration, history_.round_trip.value_or(duration));

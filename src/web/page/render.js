@@ -45,6 +45,14 @@ const countOf = (count, noun) => `${count.toLocaleString("en")} ${noun}${count =
 const dateOf = (time, more) => new Date(time).toLocaleString("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", ...more });
 const definitions = (rows) => rows.map(([name, text]) => [el("dt", {}, name), el("dd", {}, text)]).flat();
 
+const about = (topic) => run.summary.filter((statement) => statement.topic === topic).map(({ text }) => text);
+
+// The other statements have cards of their own.
+function summaryLines() {
+  const isShown = ({ topic, detail }) => !detail && topic !== "follow-up" && !(topic === "result" && run.cause);
+  return run.summary.filter(isShown).map(({ text, warning }) => el("p", warning ? { class: "warning" } : {}, text));
+}
+
 function renderHero() {
   const isLive = run.active && isConnected;
   const isStale = run.active && !isConnected;
@@ -54,7 +62,7 @@ function renderHero() {
     el("span", {}, "NATS cluster ", el("b", {}, run.cluster)),
     el("span", {}, isLive ? "● Live from natsctl" : isStale ? "Not connected" : "Report by natsctl"),
   ]);
-  patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" "))]);
+  patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" ")), summaryLines()]);
   patch(byId("progress"), run.active ? [
     el("progress", { max: run.steps, value: run.steps_done, "aria-label": "Completed steps" }),
     hint(`${run.steps_done} of ${run.steps} steps`, run.remaining && `, about ${run.remaining} left`),
@@ -102,8 +110,9 @@ function renderAttention() {
     run.cause && isHeld && card("held", "Why the run is on hold", el("p", {}, run.cause)),
     run.cause && !isHeld && card("failed", "What went wrong",
       conditions, conditions ? el("details", {}, el("summary", { class: "hint" }, "Full error message"), message) : message),
-    run.follow_ups.length + run.commands.length > 0 && card("", "What to do next", el("ul", {},
-      run.follow_ups.map((text) => el("li", {}, text)),
+    about("failure").length > 0 && card("undone", "Earlier failures", shortList(about("failure").map((text) => el("li", {}, text)))),
+    about("follow-up").length + run.commands.length > 0 && card("", "What to do next", el("ul", {},
+      about("follow-up").map((text) => el("li", {}, text)),
       run.commands.map(({ purpose, command }) => el("li", {}, `${purpose}:`, el("code", { class: "command" }, command))))),
     accepted.length > 0 && card("undone", "Accepted risks", shortList(accepted.map(finding))),
   ]);
@@ -141,9 +150,10 @@ function stepGroup(group) {
 function renderRecord() {
   const others = run.findings.filter(({ severity }) => severity !== "accepted");
   const history = run.history.map(({ time, what, by }) => [dateOf(time, { second: "2-digit" }), by ? `${what} by ${by}` : what]);
+  const measured = [["Test traffic", about("traffic")], ["JetStream", about("jetstream")]].filter(([, texts]) => texts.length > 0);
   patch(byId("record"), [
     el("section", {}, el("h2", {}, "Activity"), el("dl", {}, definitions(history))),
-    el("section", {}, el("h2", {}, "Details"), el("dl", {}, definitions(run.record))),
+    el("section", {}, el("h2", {}, "Details"), el("dl", {}, definitions([...measured, ...run.record]))),
     others.length > 0 && el("section", { class: "findings" }, el("h2", {}, "Findings"), shortList(others.map(finding))),
   ]);
 }

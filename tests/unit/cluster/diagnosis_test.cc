@@ -56,6 +56,37 @@ TEST_SUITE("cluster: diagnosis") {
           "D is down: it crashed (SIGKILL)");
   }
 
+  TEST_CASE_FIXTURE(DiagnosisFixture,
+                    "a server out of reach is blamed only if its peers have lost it") {
+    auto seen = now();
+    seen.nodes["D"] = {.node = "D", .error = "no tunnel", .contact = cluster::Contact::no_access};
+    const auto hidden = cluster::diagnose(seen, "D");
+    CHECK(hidden.health == Health::unobserved);
+    CHECK(hidden.cause == "D cannot be observed: no tunnel");
+    CHECK(hidden.is_unavailable());
+    CHECK_FALSE(hidden.is_at_fault());
+    CHECK(cluster::diagnose(seen, "D", cluster::Inspection{.is_running = false}).health ==
+          Health::down);
+
+    for (const auto* peer : {"A", "B"}) {
+      seen.nodes[peer].jetstream.reset();
+      std::erase_if(seen.nodes[peer].routez->peers,
+                    [](const auto& route) { return route.remote_name == "D"; });
+    }
+    CHECK(cluster::diagnose(seen, "D").health == Health::not_responding);
+  }
+
+  TEST_CASE("servers behind one obstacle are named together") {
+    cluster::Snapshot seen;
+    for (const auto* node : {"A", "B", "D"})
+      seen.nodes[node] = {
+          .node = node, .error = "no login", .contact = cluster::Contact::no_access};
+    seen.nodes["D"].error = "no tunnel";
+    const auto merged = cluster::merge_unobserved(cluster::find_faults(seen, {"A", "B", "D"}));
+    REQUIRE(merged.size() == 2);
+    CHECK(merged[0].cause == "A, B cannot be observed: no login");
+  }
+
   TEST_CASE_FIXTURE(DiagnosisFixture, "nothing is claimed about the streams of a silent server") {
     jetstream.streams.front().leader = "D";
     jetstream.show(servers);

@@ -105,6 +105,29 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.outages().longest == 0s);
   }
 
+  TEST_CASE_FIXTURE(Flowing, "an outage excludes the time in which natsctl was blind or asleep") {
+    stream().replicas = 1;
+    stream().copies = {"A"};
+    pass(2);
+    SUBCASE("without access to that server") {
+      for (int second = 0; second < 40; ++second) {
+        clock.advance(1s);
+        auto now = servers.snapshot(clock.now());
+        now.nodes["A"] = {
+            .node = "A", .taken = clock.now(), .contact = cluster::Contact::no_access};
+        watch.observe(now, clock.now());
+      }
+    }
+    SUBCASE("asleep") {
+      clock.advance(40s);
+    }
+    servers.change("A", [](auto& server) { server.restart("2.10.29"); });
+    pass(1);
+    CHECK(watch.outages().unobserved == 41s);
+    CHECK(watch.outages().longest == 0s);
+    CHECK(watch.outages().silent_server.empty());
+  }
+
   TEST_CASE_FIXTURE(Flowing, "a silent server is reported only if a stream needs it") {
     stream().replicas = 1;
     stream().copies = {"A"};

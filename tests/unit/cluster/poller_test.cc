@@ -93,7 +93,8 @@ TEST_SUITE("cluster: poller") {
       return seen.nodes.at("A").varz && seen.nodes.at("B").varz;
     });
     fixture.cluster.change("A", [](auto& a) { a.up = false; });
-    support::eventually("A has ended", [&] { return fixture.poller.fetch().nodes["A"].refused; });
+    support::eventually("A has ended",
+                        [&] { return fixture.poller.fetch().nodes["A"].is_port_closed(); });
     CHECK(fixture.poller.cached().nodes["A"].error == "connection refused");
     CHECK_FALSE(fixture.poller.cached().nodes["A"].varz);
 
@@ -101,7 +102,7 @@ TEST_SUITE("cluster: poller") {
     const auto started = fixture.clock->now();
     support::eventually("B is silent", [&] { return !fixture.poller.fetch().nodes["B"].varz; });
     CHECK(fixture.clock->now() - started < 5s);
-    CHECK_FALSE(fixture.poller.cached().nodes["B"].refused);
+    CHECK_FALSE(fixture.poller.cached().nodes["B"].is_port_closed());
     CHECK(fixture.poller.cached().nodes["B"].error.find("no response") != std::string::npos);
   }
 
@@ -118,7 +119,7 @@ TEST_SUITE("cluster: poller") {
         },
         1min);
     CHECK(seen.nodes["A"].varz);
-    CHECK_FALSE(seen.nodes["B"].refused);
+    CHECK_FALSE(seen.nodes["B"].is_port_closed());
     CHECK(seen.nodes["B"].error.find("no response") != std::string::npos);
 
     fixture.cluster.change("B", [](auto& b) { b.hangs = false; });

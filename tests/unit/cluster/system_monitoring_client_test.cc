@@ -119,15 +119,15 @@ TEST_SUITE("cluster: system monitoring client") {
     support::eventually("B answers", [&] { return poller.fetch().nodes["B"].varz.has_value(); });
     const auto before = poller.cached().nodes["B"].varz->server_id;
     CHECK_FALSE(poller.cached().nodes["Z"].varz);
-    CHECK_FALSE(poller.cached().nodes["Z"].refused);
+    CHECK_FALSE(poller.cached().nodes["Z"].is_port_closed());
 
     servers.servers[1]->stop();
-    support::eventually("B has ended", [&] { return poller.fetch().nodes["B"].refused; });
+    support::eventually("B has ended", [&] { return poller.fetch().nodes["B"].is_port_closed(); });
     servers.servers[1]->start();
     support::eventually("B is back", [&] {
       const auto seen = poller.fetch();
       const auto& b = seen.nodes.at("B");
-      return b.varz && b.varz->server_id != before && !b.refused;
+      return b.varz && b.varz->server_id != before && !b.is_port_closed();
     });
   }
 
@@ -137,7 +137,7 @@ TEST_SUITE("cluster: system monitoring client") {
     poller.add(node_of(*servers.servers[0], false));
     const auto sample = poller.fetch().nodes.at("A");
     CHECK(sample.error.find("rejected") != std::string::npos);
-    CHECK_FALSE(sample.refused);
+    CHECK_FALSE(sample.is_port_closed());
   }
 
   TEST_CASE("a standalone server without a name leads its streams") {

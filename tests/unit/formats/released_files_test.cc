@@ -55,7 +55,7 @@ std::string check_edit(const std::string& commit, const std::string& from, const
 
 TEST_SUITE("released files") {
   TEST_CASE("every event of a released journal is read without loss") {
-    for (const std::string commit : released::kCommits) {
+    for (const std::string commit : released::kRunCommits) {
       CAPTURE(commit);
       const auto file = released::path_of(commit, "finished.jsonl");
       const auto lines = released::read_lines(file);
@@ -77,7 +77,7 @@ TEST_SUITE("released files") {
   }
 
   TEST_CASE("a released journal of a paused run is continued in the current format") {
-    for (const std::string commit : released::kCommits) {
+    for (const std::string commit : released::kRunCommits) {
       CAPTURE(commit);
       const support::TempDir dir;
       const auto text = base::read_or_empty(released::path_of(commit, "paused.jsonl"));
@@ -97,8 +97,20 @@ TEST_SUITE("released files") {
     }
   }
 
+  TEST_CASE("an ending of format 3 lists all streams unless a server was faulty") {
+    auto line = released::read_lines(released::path_of("16baa477", "paused.jsonl")).back();
+    const auto is_partial = [&] {
+      return run::event_from_json(run::migrate_event(line, 3))->ending()->is_jetstream_partial;
+    };
+    CHECK_FALSE(is_partial());
+    auto data = line["data"];
+    data.set("faulty_servers", base::Json::Array{"n1"});
+    line.set("data", data);
+    CHECK(is_partial());
+  }
+
   TEST_CASE("the plan of a released run is read") {
-    for (const std::string commit : released::kCommits) {
+    for (const std::string commit : released::kRunCommits) {
       base::Problems problems;
       const auto plan =
           plan::parse_plan("/srv/shop/plan.yaml",

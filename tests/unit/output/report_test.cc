@@ -45,6 +45,10 @@ run::Ending& final_ending(std::vector<run::Event>& events) {
   return std::get<run::RunFinished>(events.back().data).ending;
 }
 
+std::string stated(const std::vector<run::Event>& events, run::Topic topic) {
+  return base::join(summarize(run::fold(events)).about(topic), "\n");
+}
+
 cluster::Sample sample(const std::string& node, const std::string& version, int clients) {
   cluster::Sample result;
   result.node = node;
@@ -215,9 +219,12 @@ TEST_CASE("the text report fits the terminal, except for commands") {
 }
 
 TEST_CASE("the result compares the instance count with that at the start of the run") {
-  const run::Ending ending{.applications = {1, 1, 30, 1}};
-  CHECK(output::describe_verification({}, ending) ==
+  auto events = upgraded();
+  final_ending(events).applications = {1, 1, 30, 1};
+  CHECK(stated(events, run::Topic::verified) ==
         "1 of 1 application reconnected (1 of 30 instances)");
+  final_ending(events).applications = {3, 3, 2, 2};
+  CHECK(stated(events, run::Topic::verified) == "3 of 3 applications reconnected");
 }
 
 TEST_CASE("an event round-trips as one line of JSON") {
@@ -274,6 +281,39 @@ TEST_CASE("lost probe messages are a failed JUnit case with the message counts")
   CHECK(
       has(output::junit_report(events, "s"), "<failure message=\"2 lost\">120 messages confirmed"));
   CHECK(has(output::text_report(events), "handover subscribers lost 2"));
+}
+
+TEST_CASE("the summary covers the whole run, across a pause and a kill") {
+  auto events = upgraded();
+  probe::ProbeResult traffic{.sent = 100, .confirmed = 100};
+  final_ending(events).traffic = traffic;
+  traffic.handover.lost = 3;
+  const run::Ending pause{.reason = run::Reason::paused,
+                          .traffic = traffic,
+                          .consumers = {"APP/ORDERS/DUR", std::chrono::seconds(7)}};
+  events.insert(events.end() - 1,
+                {{.data = run::RunPaused{pause}},
+                 {.data = run::RunResumed()},
+                 {.data = run::LossRecorded{2}},
+                 {.data = run::RunResumed()}});
+  CHECK(has(stated(events, run::Topic::traffic),
+            "200 messages confirmed; handover subscribers lost 5"));
+  CHECK(has(stated(events, run::Topic::consumers), "7s (APP/ORDERS/DUR)"));
+}
+
+TEST_CASE("the summary names a link that was broken, with the time for which that was seen") {
+  auto events = upgraded();
+  const auto sample = [&](int second, std::vector<std::string> links) {
+    events.insert(events.end() - 1,
+                  {.time = events.front().time + std::chrono::seconds(second),
+                   .data = run::ClusterSampled{.broken_links = std::move(links)}});
+  };
+  sample(1, {"B received nothing from A"});
+  sample(3, {});
+  sample(10, {"B received nothing from A"});
+  CHECK(stated(events, run::Topic::outage).empty());
+  sample(22, {"B received nothing from A"});
+  CHECK(has(stated(events, run::Topic::outage), "For at least 12s, B received nothing from A"));
 }
 
 TEST_CASE("unconfirmed probe traffic is a failed JUnit case with the reason") {
@@ -347,16 +387,22 @@ TEST_CASE("the result is compared with the baseline, and only verified streams c
     line += "stream APP/JOBS no longer exists; 0 of 1 consumer left";
     report = "1 of 2 streams and 0 of 1 consumer remain";
   }
+  SUBCASE("a stream whose server is down") {
+    held.streams.erase("APP/JOBS");
+    held.consumers.clear();
+    final_ending(events).is_jetstream_partial = true;
+    line += "offline or out of reach, and not checked: APP/JOBS";
+    report = "1 messages before and 1 after; offline or out of reach, and not checked: APP/JOBS";
+  }
   SUBCASE("a run that has not succeeded") {
     final_ending(events).reason = run::Reason::step_failed;
     line.clear();
     report = "the run did not verify the data";
   }
   final_ending(events).jetstream = baseline;
-  const auto result = output::make_run_result(events);
-  CHECK(output::describe_verification(result.state, final_ending(events)) == line);
-  CHECK(has(output::jetstream_summary(result), report));
-  CHECK_FALSE(has(output::jetstream_summary(result), "no data lost"));
+  CHECK(stated(events, run::Topic::verified) == line);
+  CHECK(has(stated(events, run::Topic::jetstream), report));
+  CHECK_FALSE(has(stated(events, run::Topic::jetstream), "no data lost"));
 }
 
 TEST_CASE("the JSON document has the reason and the exit code") {

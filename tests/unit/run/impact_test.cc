@@ -14,7 +14,8 @@ namespace {
 // A has the new release, and B the old one.
 struct HalfUpgraded {
   run::RunState state;
-  run::ImpactEvidence evidence{.reason = run::Reason::step_failed};
+  run::Ending ending{.reason = run::Reason::step_failed};
+  run::ImpactEvidence evidence{.failure = base::Error(base::ErrorCode::io, "failed")};
   gates::Lag lag{.node = "A", .names = {"stream APP/ORDERS"}, .streams = {"APP/ORDERS"}};
 
   HalfUpgraded() {
@@ -26,7 +27,7 @@ struct HalfUpgraded {
 
   // Returns whether the first line and the second have these words.
   bool says(const std::string& suffering, const std::string& way) const {
-    const auto lines = describe_impact(state, evidence);
+    const auto lines = describe_impact(state, ending, evidence);
     CAPTURE(base::join(lines, "\n"));
     REQUIRE(lines.size() == 2);
     return lines[0].find(suffering) != std::string::npos && lines[1].starts_with(way);
@@ -38,62 +39,73 @@ struct HalfUpgraded {
 TEST_SUITE("run: impact") {
   TEST_CASE_FIXTURE(HalfUpgraded,
                     "the absence of impact is reported after a failure, but not after a pause") {
-    REQUIRE(state.impact.size() == 1);
-    CHECK(state.impact[0].starts_with("No application impact seen"));
-    evidence.reason = run::Reason::paused;
-    CHECK(describe_impact(state, evidence).empty());
+    REQUIRE(state.ending.impact.size() == 1);
+    CHECK(state.ending.impact[0].starts_with("No application impact seen"));
+    ending.reason = run::Reason::paused;
+    CHECK(describe_impact(state, ending, evidence).empty());
   }
 
   TEST_CASE_FIXTURE(
       HalfUpgraded,
       "a stall is reported with the step at which it began, even after a successful run") {
-    evidence.reason = run::Reason::succeeded;
+    ending.reason = run::Reason::succeeded;
     evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/move-clients"}};
     CHECK(says("EV is silent",
                "Rolling back won't fix this: the stall began with step A/move-clients"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
     CHECK(says("EV is silent", "Check the consuming application"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end
-    CHECK(describe_impact(state, evidence).empty());
+    CHECK(describe_impact(state, ending, evidence).empty());
   }
 
   TEST_CASE_FIXTURE(HalfUpgraded, "a stream that is still electing a leader is named") {
-    evidence.reason = run::Reason::paused;
-    evidence.outages.leaderless_stream = "APP/ORDERS";
+    ending.reason = run::Reason::paused;
+    ending.outages.leaderless_stream = "APP/ORDERS";
     support::FakeCluster servers{{"A", "B", "D"}};
     support::FakeJetStream jetstream;
     const auto describe = [&] {
       jetstream.show(servers);
       evidence.now = servers.snapshot({});
-      return base::join(describe_impact(state, evidence), "\n");
+      return base::join(describe_impact(state, ending, evidence), "\n");
     };
     CHECK(describe().empty());
     jetstream.streams.front().leader = "";
     CHECK(describe() == "Streams without a leader: APP/ORDERS");
   }
 
+  TEST_CASE_FIXTURE(HalfUpgraded,
+                    "subscribers are said to miss messages only if interest is missing") {
+    state.steps.list.push_back(
+        {.id = "B/compare-interest", .action = "compare-interest", .node = "B"});
+    state.failed = "B/compare-interest";
+    CHECK(describe_impact(state, ending, evidence).at(0).starts_with("No application impact seen"));
+    evidence.failure->has_missing_interest = true;
+    CHECK(says("Subscribers may miss messages", "Resuming won't fix this"));
+  }
+
   TEST_CASE_FIXTURE(HalfUpgraded, "resuming clears a lag only if the server catches up") {
-    evidence.lag = lag;
+    evidence.failure->lag = lag;
     CHECK(says("replicas on A are out of sync", "You can resume the run"));
-    evidence.lag.without_progress = 1min;
-    evidence.lag.is_out_of_contact = true;
+    evidence.failure->lag.without_progress = 1min;
+    evidence.failure->lag.is_out_of_contact = true;
     CHECK_FALSE(says("replicas on A are out of sync", "You can resume the run"));
   }
 
   TEST_CASE_FIXTURE(HalfUpgraded,
                     "the application impact is derived from the risk that stopped the run") {
-    evidence.risks = {"auth-rejected:A"};
-    evidence.is_rollback_blocked = false;
+    ending.risks = {"auth-rejected:A"};
+    ending.rollback.is_blocked = false;
     CHECK(says("rejected by A", "A rollback should fix this"));
-    evidence.is_rollback_blocked = true;
+    ending.rollback.is_blocked = true;
     CHECK(says("rejected by A", "There is no safe rollback"));
-    evidence.risks = {"data-lost:APP/ORDERS"};
+    ending.risks = {"data-lost:APP/ORDERS"};
     evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/restart-node"}};
     CHECK(says("Data was lost in APP/ORDERS", "Resuming or rolling back won't"));
-    evidence.risks.clear();
+    ending.risks.clear();
     evidence.stalls.clear();
-    evidence.faults = {{"B", cluster::Health::down, "B is down", "Start B."}};
-    CHECK(describe_impact(state, evidence) == std::vector<std::string>{"B is down. Start B."});
+    evidence.problems = {{"B", cluster::Health::down, "B is down", "Start B."}};
+    CHECK(describe_impact(state, ending, evidence) ==
+          std::vector<std::string>{"B is down. Start B."});
   }
 
   TEST_CASE_FIXTURE(

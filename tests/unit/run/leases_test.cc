@@ -118,14 +118,14 @@ TEST_CASE("a run does not start unless its record can be written on every member
 TEST_CASE("the end of a run names the nodes from which the lease could not be removed") {
   RunnerFixture healthy;
   REQUIRE(healthy.upgrade().reason == Reason::succeeded);
-  CHECK(run::fold(healthy.events()).follow_ups.empty());
+  CHECK(run::fold(healthy.events()).ending.follow_ups.empty());
 
   RunnerFixture fixture;
   fixture.executor("B").store.is_offline = [&] {
     return fixture.events().size() + 1 >= healthy.events().size();
   };
   CHECK(fixture.upgrade().reason == Reason::succeeded);
-  const auto left = run::fold(fixture.events()).follow_ups;
+  const auto left = run::fold(fixture.events()).ending.follow_ups;
   REQUIRE(left.size() == 1);
   CHECK(left.front().starts_with("The lease could not be removed from B."));
 

@@ -89,7 +89,8 @@ TEST_CASE("the page of a failed upgrade shows the node, its recovery and the nex
   auto events = fixture.events();
   const auto data = data_of(events);
   CHECK(data["title"].text() == "The upgrade of demo to 2.0 failed at A");
-  CHECK(has_part(data["details"].texts().at(0), "rolled back to its previous version"));
+  CHECK(data["nodes"].items().at(0)["label"].text() == "failed, recovered");
+  CHECK(has_part(each(data["summary"], "text").at(0), "No application impact seen"));
   CHECK(has_part(data["cause"].text(), "node-healthy stayed shut"));
   CHECK(each(data["nodes"], "state") == Texts{"failed", "pending", "done"});
   CHECK(each(data["groups"], "title") ==
@@ -102,6 +103,7 @@ TEST_CASE("the page of a failed upgrade shows the node, its recovery and the nex
   const auto resumed = data_of(fixture.events());
   CHECK(resumed["status"].text() == "succeeded");
   CHECK(resumed["cause"].text().empty());
+  CHECK(has_part(each(resumed["summary"], "text").back(), "UTC, step A/restart-node failed: "));
   CHECK(each(resumed["groups"], "state") == Texts(5, "done"));
 }
 

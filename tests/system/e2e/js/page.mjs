@@ -90,7 +90,7 @@ const scenarios = {
     await page.goto(url.href);
     await endTheHold();
     await headline(/The upgrade of demo to 2\.10\.29 failed at [AB]/);
-    await shows(page.locator("header"), /rolled back to its previous version/);
+    await shows(page.locator("header"), /A, B are on 2\.10\.27/);
     await shows(section("What went wrong").getByRole("table"), /Expected\s+Actual[^]*full-mesh/);
     await shows(section("What to do next"), /natsctl resume \d+-/);
     await shows(section("Servers"), /failed, recovered\s+2\.10\.27\s+healthy/);

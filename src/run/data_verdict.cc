@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "output/data_verdict.h"
+#include "run/data_verdict.h"
 
+#include "base/contains.h"
+#include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/data_loss.h"
@@ -17,9 +19,28 @@
 
 #include <fmt/format.h>
 
-namespace output {
+namespace run {
 
 namespace {
+
+struct Comparison {
+  std::size_t streams = 0;
+  std::size_t remaining_streams = 0;
+  std::size_t complete_streams = 0;
+  std::size_t consumers = 0;
+  std::size_t remaining_consumers = 0;
+  std::uint64_t messages_before = 0;
+  std::uint64_t messages_after = 0;
+  bool has_smaller_stream = false;
+  std::vector<std::string> differences = {};  // "stream APP/ORDERS no longer exists"; streams first
+  std::vector<std::string> unchecked = {};    // not in the counts
+};
+
+// Returns whether a stream or consumer that no server has reported may still exist.
+bool may_be_offline(const RunState& state, const std::string& key) {
+  return state.ending.is_jetstream_partial &&
+         !base::contains(state.ending.risks, cluster::kDataLost.id + ":" + cluster::path_of(key));
+}
 
 // Returns the accepted risk that made the gates tolerate data loss, or nullptr.
 const findings::Kind* find_accepted_loss(const findings::Acceptances& accepted,
@@ -66,22 +87,20 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
 }
 
 // Returns whether the run has a finding of this kind about one of the stream's consumers.
-bool has_consumer_with(const findings::Kind& kind,
-                       const run::RunState& state,
-                       const std::string& key) {
+bool has_consumer_with(const findings::Kind& kind, const RunState& state, const std::string& key) {
   return std::ranges::any_of(state.findings, [&](const findings::Finding& finding) {
     return finding.id == kind.id && finding.subject.starts_with(cluster::path_of(key) + "/");
   });
 }
 
-void compare_consumers(DataVerdict& verdict,
-                       const findings::Acceptances& accepted,
+void compare_consumers(Comparison& verdict,
+                       const RunState& state,
                        const cluster::JetStreamBaseline& start,
                        const cluster::JetStreamBaseline& end) {
   for (const auto& [key, before] : start.consumers) {
-    if (before.expires) continue;
-    ++verdict.consumers;
     const auto at = end.consumers.find(key);
+    if (before.expires || (at == end.consumers.end() && may_be_offline(state, key))) continue;
+    ++verdict.consumers;
     std::string difference;
     if (at == end.consumers.end()) {
       difference = " no longer exists";
@@ -92,34 +111,34 @@ void compare_consumers(DataVerdict& verdict,
       difference =
           at->second.ack_floor < before.ack_floor
               ? " has a lower ack floor"
-              : describe_acceptance(find_accepted_loss(accepted, key, before.storage, false));
+              : describe_acceptance(find_accepted_loss(state.accepted, key, before.storage, false));
     }
     if (!difference.empty())
       verdict.differences.push_back(fmt::format("consumer {}{}", key, difference));
   }
 }
 
-bool has_verified_data(const run::RunState& state) {
+bool has_verified_data(const RunState& state) {
   if (state.succeeded()) return state.find_action(std::string(playbook::kVerify)) != nullptr;
   // A rollback compares the data after each server.
-  return state.reason && run::is_rolled_back(*state.reason) &&
+  return state.reason && is_rolled_back(*state.reason) &&
          std::ranges::any_of(playbook::members_of(state.steps), [&](const std::string& node) {
-           return std::ranges::any_of(run::verifying_steps(state, node), [&](const auto& step) {
+           return std::ranges::any_of(verifying_steps(state, node), [&](const auto& step) {
              return step.gate && state.done.contains(step.id);
            });
          });
 }
 
-}  // namespace
-
-std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
-                                                  const cluster::JetStreamBaseline& end) {
-  const auto recorded = state.before.find(cluster::kWholeCluster);
-  if (recorded == state.before.end() || !recorded->second.jetstream) return std::nullopt;
-  const auto& start = *recorded->second.jetstream;
-
-  DataVerdict verdict{.streams = start.streams.size()};
+Comparison compare_data(const RunState& state,
+                        const cluster::JetStreamBaseline& start,
+                        const cluster::JetStreamBaseline& end) {
+  Comparison verdict;
   for (const auto& [key, before] : start.streams) {
+    if (!end.streams.contains(key) && may_be_offline(state, key)) {
+      verdict.unchecked.push_back(cluster::path_of(key));
+      continue;
+    }
+    ++verdict.streams;
     verdict.messages_before += before.messages;
     if (const auto now = end.streams.find(key); now != end.streams.end()) {
       verdict.messages_after += now->second.messages;
@@ -147,9 +166,65 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
     verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
   }
 
-  compare_consumers(verdict, state.accepted, start, end);
-  verdict.is_verified = has_verified_data(state);
+  compare_consumers(verdict, state, start, end);
+  if (!verdict.unchecked.empty())
+    verdict.differences.push_back("offline or out of reach, and not checked: " +
+                                  base::first_few(verdict.unchecked, 3));
   return verdict;
 }
 
-}  // namespace output
+std::string describe_briefly(const Comparison& data) {
+  const auto streams = data.streams + data.unchecked.size();
+  if (streams == 0) return {};
+  auto text = fmt::format("{} of {} ", data.complete_streams, base::count_of(streams, "stream"));
+  if (data.complete_streams < streams) {
+    text += "verified: " + data.differences.front();
+  } else {
+    text += streams == 1 ? "is complete" : "are complete";
+  }
+  if (data.remaining_consumers == data.consumers) return text;
+  return fmt::format("{}; {} of {} left",
+                     text,
+                     data.remaining_consumers,
+                     base::count_of(data.consumers, "consumer"));
+}
+
+// Only a meta leader lists the peers.
+std::string describe_peers(const cluster::JetStreamBaseline& start,
+                           const cluster::JetStreamBaseline& end) {
+  std::set<std::string> names;
+  for (const auto& [id, name] : end.peers)
+    names.insert(name);
+  if (names.empty()) return {};
+  return fmt::format(
+      "peers {} {}; ", fmt::join(names, ", "), end.peers == start.peers ? "unchanged" : "changed");
+}
+
+}  // namespace
+
+DataVerdict compare_jetstream_data(const RunState& state) {
+  const auto first = state.before.find(cluster::kWholeCluster);
+  const auto last = state.ending.jetstream.find(cluster::kWholeCluster);
+  if (first == state.before.end() || !first->second.jetstream ||
+      last == state.ending.jetstream.end() || !last->second.jetstream)
+    return {};
+  const auto data = compare_data(state, *first->second.jetstream, *last->second.jetstream);
+  const bool is_verified = has_verified_data(state);
+  const auto conclusion = !data.differences.empty() ? base::join(data.differences, "; ")
+                          : !is_verified            ? "the run did not verify the data"
+                          : data.has_smaller_stream
+                              ? "all removed messages are accounted for by limits or acks"
+                              : "no data lost";
+  return {is_verified ? describe_briefly(data) : "",
+          fmt::format("{}{} of {} and {} of {} remain, {} messages before and {} after; {}",
+                      describe_peers(*first->second.jetstream, *last->second.jetstream),
+                      data.remaining_streams,
+                      base::count_of(data.streams, "stream"),
+                      data.remaining_consumers,
+                      base::count_of(data.consumers, "consumer"),
+                      data.messages_before,
+                      data.messages_after,
+                      conclusion)};
+}
+
+}  // namespace run

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "run/run_state.h"
+
+#include <string>
+
+namespace run {
+
+// The comparison of the JetStream data at the start of a run and at its last stop. It covers the
+// streams and consumers that existed at the start, except consumers that expire automatically.
+struct DataVerdict {
+  std::string brief = {};  // "3 of 3 streams are complete"; empty unless the run verified the data
+  std::string full = {};  // with the peers, the counts and each difference; empty without JetStream
+};
+
+// A stream is complete if it was not recreated, the operator did not accept a risk of losing its data,
+// and retention limits or acks explain every removed message. No I/O.
+DataVerdict compare_jetstream_data(const RunState& state);
+
+}  // namespace run
