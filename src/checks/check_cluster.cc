@@ -7,11 +7,13 @@
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
 #include "cluster/io/inspect_server.h"
+#include "cluster/orphaned_consumers.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
 #include "platform/platform.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -30,6 +32,17 @@ const findings::Kind kWrongServer(
          "and no two nodes may refer to the same server. A node's `executor` and addresses must "
          "point to the same server. Fix the plan rather than renaming the server, because "
          "JetStream treats a renamed server as a new peer."});
+
+const findings::Kind kMetaGroupBroken(
+    {.id = "meta-group-broken",
+     .severity = findings::Severity::error,
+     .why = "A restart in this state can lose streams.",
+     .explanation =
+         "All servers are running and connected, but the JetStream meta group has several leaders, "
+         "or cannot elect one. Servers that were added before they could reach the others cause "
+         "the "
+         "first, and renamed servers cause the second. `natsctl status` shows the same "
+         "diagnosis."});
 
 const findings::Kind kTunnelFailed(
     {.id = "tunnel-failed",
@@ -214,11 +227,16 @@ const findings::Kind kClusterDegraded(
 void report_problems(findings::Findings& found, const Input& input) {
   using cluster::Health;
   for (const auto& problem : cluster::find_problems(input.plan, input.now)) {
-    if (problem.health == Health::no_route) {
+    if (problem.health == Health::split_meta_group ||
+        (problem.health == Health::no_meta_quorum && input.phase != CheckPhase::before_reload &&
+         playbook::operation_of(input.steps).is_rolling && !has_outage(input))) {
+      found.push_back(kMetaGroupBroken.at(problem.node, problem.cause + ".", problem.remedy));
+    } else if (problem.health == Health::no_route) {
       if (!may_restore_routes(input))
         found.push_back(kMissingRoutes.at(problem.node, problem.cause + ".", problem.remedy));
     } else if (problem.health == Health::no_gateway ||
-               (!problem.is_about_server() && !problem.is_about_links())) {
+               (!problem.is_about_server() && !problem.is_about_links() &&
+                problem.health != Health::consumer_orphaned)) {
       found.push_back(kClusterDegraded.at(problem.node, problem.cause + ".", problem.remedy));
     }
   }
@@ -233,6 +251,7 @@ void add_health_problem(findings::Findings& found,
     return found.push_back(to_finding(kServerUnhealthy, result, "Run the check again."));
 
   const auto assets = gates::find_unhealthy_assets(*sample.healthz);
+  const auto orphans = cluster::find_orphaned_consumers(now, sample);
   if (assets.empty()) found.push_back(report_diagnosis(input, cluster::diagnose(now, result.node)));
   for (const auto& asset : assets) {
     if (asset.find('/') == std::string::npos) {
@@ -240,6 +259,13 @@ void add_health_problem(findings::Findings& found,
           asset,
           "The servers cannot load the account " + gates::name_of_account(asset, now) + ".",
           "Renew the account JWT if the account is still in use."));
+      continue;
+    }
+    if (orphans.contains(asset)) {
+      found.push_back(
+          cluster::kStreamUnhealthy.at(asset,
+                                       "No server runs this consumer, so /healthz fails.",
+                                       cluster::kOrphanedConsumerRemedy));
       continue;
     }
     found.push_back(cluster::kStreamUnhealthy.at(

@@ -161,11 +161,11 @@ findings::Findings run_checks(const Input& input) {
     }
   }
 
-  // Missing permissions or a failed tunnel make other checks fail too, and an orchestrator makes
-  // their remedies pointless. Report only the root cause.
+  // Missing permissions, a failed tunnel or a broken meta group make other checks fail too, and an
+  // orchestrator makes their remedies pointless. Report only the root cause.
   const auto is_cause = [](const findings::Finding& finding) {
     return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id ||
-           finding.id == platform::kManagedContainer.id;
+           finding.id == kMetaGroupBroken.id || finding.id == platform::kManagedContainer.id;
   };
   if (std::ranges::any_of(found, is_cause)) {
     std::erase_if(found, [&](const findings::Finding& finding) {

@@ -7,6 +7,7 @@
 namespace checks {
 
 extern const findings::Kind kUnlistedServers;
+extern const findings::Kind kMetaGroupBroken;
 extern const findings::Kind kTunnelFailed;
 extern const findings::Kind kWrongServer;
 

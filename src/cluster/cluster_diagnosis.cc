@@ -3,6 +3,8 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "cluster/orphaned_consumers.h"
+#include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -85,6 +87,25 @@ void diagnose_routes(Diagnoses& all, const Servers& cluster) {
   }
 }
 
+void diagnose_silent_routes(Diagnoses& all, const Servers& servers, const Snapshot& now) {
+  std::set<std::string> available;
+  for (const auto* server : servers)
+    available.insert(server->node);
+  std::map<std::string, std::vector<std::string>> senders;  // by receiver
+  for (const auto& [sender, receiver] : find_silent_routes(now)) {
+    if (available.contains(sender) && available.contains(receiver))
+      senders[receiver].push_back(sender);
+  }
+  for (const auto& [node, names] : senders)
+    all.push_back({node,
+                   Health::no_route,
+                   fmt::format("{} receives nothing from {}, although the route is open",
+                               node,
+                               base::first_few(names, kMaxListedServers)),
+                   "Their clients do not receive each other's messages. Check the network and the "
+                   "firewalls between them."});
+}
+
 int count_pool_connections(const Sample& from, const Sample& to) {
   if (!from.routez) return 0;
   const auto& peers = from.routez->peers;
@@ -136,15 +157,29 @@ void diagnose_gateways(Diagnoses& all, const Servers& cluster, const std::set<st
   }
 }
 
-// An election needs a majority of the peers, and their links.
-void diagnose_meta_groups(Diagnoses& all, const Servers& servers) {
-  struct Group {
-    int size = 0;
-    int available = 0;
-    bool has_leader = false;
-  };
+struct MetaGroup {
+  int size = 0;
+  int available = 0;
+  bool has_leader = false;
+  base::nanoseconds without_leader = base::nanoseconds::max();  // as all of its servers report
+  Servers leaders = {};                                         // each with a majority
+};
 
-  std::map<std::string, Group> groups;  // by domain
+// A leader that is cut off also calls itself the leader for some seconds, but hears from no majority.
+bool leads_majority(const Sample& server) {
+  const auto* meta = led_meta_group(server);
+  const auto& before = server.jetstream_before;
+  if (meta == nullptr || !before || !before->jsz.meta_cluster ||
+      before->jsz.meta_cluster->leader != meta->leader)
+    return false;
+  const auto heard = std::ranges::count_if(meta->replicas, [](const auto& peer) {
+    return peer.active > base::nanoseconds() && peer.active < std::chrono::seconds(2);
+  });
+  return heard + 1 > meta->cluster_size / 2;
+}
+
+std::map<std::string, MetaGroup> find_meta_groups(const Servers& servers) {
+  std::map<std::string, MetaGroup> groups;  // by domain
   for (const auto* server : servers) {
     if (!server->jetstream || !server->jetstream->jsz.meta_cluster) continue;
     const auto& meta = *server->jetstream->jsz.meta_cluster;
@@ -152,26 +187,83 @@ void diagnose_meta_groups(Diagnoses& all, const Servers& servers) {
     group.size = std::max(group.size, meta.cluster_size);
     ++group.available;
     group.has_leader |= !meta.leader.empty();
+    group.without_leader = std::min(group.without_leader, server->without_meta_leader);
+    if (leads_majority(*server)) group.leaders.push_back(server);
   }
+  return groups;
+}
 
+// The sample of a former leader may only be older than that of its successor.
+bool have_led_together(const Servers& leaders) {
+  return leaders.size() > 1 && std::ranges::all_of(leaders, [&](const auto* one) {
+           return std::ranges::all_of(leaders, [&](const auto* other) {
+             return one->jetstream_before->taken <= other->jetstream->requested;
+           });
+         });
+}
+
+// Servers that elect a leader before they reach the others keep their own list of streams. Restarting
+// one leader ends the split, but leaves its streams unknown to the other.
+// Source: nats-server issue 3665; verified with 2.9.10.
+Diagnosis diagnose_split(const std::string& domain,
+                         const std::string& name,
+                         const Servers& leaders) {
+  std::vector<std::string> names;
+  for (const auto* leader : leaders)
+    names.push_back(leader->node);
+  return {
+      domain,
+      Health::split_meta_group,
+      fmt::format("{} has {} leaders: {}", name, names.size(), base::join(names, " and ")),
+      "Each has its own list of streams. If this persists, back up the streams of the servers "
+      "that were added last. Stop all of those servers, move their store directories aside, start "
+      "them again, and restore their streams."};
+}
+
+// A peer's ID is a hash of its server_name. Verified with 2.12.15.
+std::string remedy_for_lost_quorum(const MetaGroup& group, bool has_unavailable) {
+  if (group.available >= group.size) return "Check the server logs for failed elections.";
+  if (has_unavailable)
+    return fmt::format("It needs {} of its {} servers.", group.size / 2 + 1, group.size);
+  return fmt::format(
+      "It needs {} of its {} peers, so waiting does not help. A renamed server counts as a new "
+      "peer: "
+      "restore each old server_name, and restart that server. Start any server that is missing.",
+      group.size / 2 + 1,
+      group.size);
+}
+
+// An election needs a majority of the peers, and their links.
+void diagnose_meta_groups(Diagnoses& all, const Servers& servers, bool has_unavailable) {
   const bool has_broken_link = !std::ranges::all_of(all, &Diagnosis::is_transient);
-  for (const auto& [domain, group] : groups) {
+  for (const auto& [domain, group] : find_meta_groups(servers)) {
+    const auto name = "The JetStream meta group" + (domain.empty() ? "" : " of domain " + domain);
+    if (!has_broken_link && have_led_together(group.leaders))
+      all.push_back(diagnose_split(domain, name, group.leaders));
     if (group.has_leader) continue;
-    const auto cause = fmt::format("The JetStream meta group{} has no leader",
-                                   domain.empty() ? "" : " of domain " + domain);
     const bool has_majority = group.available > group.size / 2;
-    if (has_majority && !has_broken_link) {
-      all.push_back({domain, Health::electing, cause, "Wait for the election."});
+    if (has_majority && !has_broken_link && group.without_leader < kMaxElectionTime) {
+      all.push_back({domain, Health::electing, name + " has no leader", "Wait for the election."});
       continue;
     }
-    all.push_back(
-        {domain,
-         Health::no_meta_quorum,
-         cause + ", so streams and consumers cannot be created or changed",
-         has_majority
-             ? "Restore the connections between the servers."
-             : fmt::format("It needs {} of its {} servers.", group.size / 2 + 1, group.size)});
+    all.push_back({domain,
+                   Health::no_meta_quorum,
+                   name + " has no leader, so streams and consumers cannot be created or changed",
+                   has_majority && has_broken_link
+                       ? "Restore the connections between the servers."
+                       : remedy_for_lost_quorum(group, has_unavailable)});
   }
+}
+
+void diagnose_orphaned_consumers(Diagnoses& all, const Servers& servers, const Snapshot& now) {
+  std::set<std::string> paths;
+  for (const auto* server : servers)
+    paths.merge(find_orphaned_consumers(now, *server));
+  for (const auto& path : paths)
+    all.push_back({path,
+                   Health::consumer_orphaned,
+                   "No server runs consumer " + path + ", so /healthz fails",
+                   kOrphanedConsumerRemedy});
 }
 
 // A server rejects the message that would exceed the limit, so usage stops just short of it.
@@ -277,8 +369,12 @@ std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& 
     diagnose_route_pools(all, cluster);
     diagnose_gateways(all, cluster, down);
   }
-  diagnose_meta_groups(all, available);
-  if (!has_unavailable && all.empty()) diagnose_leaderless_consumers(all, now);
+  diagnose_silent_routes(all, available, now);
+  diagnose_meta_groups(all, available, has_unavailable);
+  if (!has_unavailable && all.empty()) {
+    diagnose_leaderless_consumers(all, now);
+    diagnose_orphaned_consumers(all, available, now);
+  }
   diagnose_accounts(all, available);
   for (const auto& [consumer, position, last_seq] : find_consumers_ahead(now)) {
     all.push_back({consumer.path(),
@@ -308,7 +404,31 @@ std::vector<Diagnosis> find_problems(const plan::Plan& plan,
     std::erase_if(all, [](const Diagnosis& one) {
       return one.health == Health::catching_up || one.health == Health::unhealthy;
     });
+  if (std::ranges::count(all, Health::consumer_orphaned, &Diagnosis::health) > 0)
+    std::erase_if(all, [](const Diagnosis& one) {
+      return one.is_about_server() && one.cause.ends_with("consumer not found");
+    });
   return all;
+}
+
+bool has_unconfirmed_problem(const plan::Plan& plan, const Snapshot& now) {
+  Servers servers;
+  for (const auto& [node, sample] : now.nodes) {
+    if (!sample.varz) continue;
+    servers.push_back(&sample);
+    if (find_orphaned_consumers(now, sample, {}).size() >
+        find_orphaned_consumers(now, sample).size())
+      return true;
+  }
+  // A meta group with all of its peers is only electing, and so is one whose other servers are down.
+  const auto may_have_lost_quorum = [&](const auto& domain) {
+    const auto& group = domain.second;
+    return !group.has_leader && group.available > group.size / 2 &&
+           group.size > std::ssize(plan.nodes) + std::ssize(plan.excluded_nodes) &&
+           group.without_leader < kMaxElectionTime;
+  };
+  return std::ranges::any_of(find_meta_groups(servers), may_have_lost_quorum) ||
+         (find_silent_routes(now).empty() && !find_silent_routes(now, {}).empty());
 }
 
 std::vector<Diagnosis> find_problems(const plan::Plan& plan, const Snapshot& now) {

@@ -32,6 +32,13 @@ std::vector<Diagnosis> find_problems(const plan::Plan& plan,
 // The same for the members of the plan.
 std::vector<Diagnosis> find_problems(const plan::Plan& plan, const Snapshot& now);
 
+// A meta group that has had no leader for longer has lost its quorum.
+inline constexpr base::nanoseconds kMaxElectionTime = std::chrono::seconds(20);
+
+// Returns whether the samples show something that is a problem only if it lasts, and do not span
+// enough time to tell. That takes at most kMaxElectionTime.
+bool has_unconfirmed_problem(const plan::Plan& plan, const Snapshot& now);
+
 // Returns whether two running members have no route to each other, and waiting will not help.
 bool has_missing_route(const plan::Plan& plan, const Snapshot& now);
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/affected_groups.h"
 #include "cluster/offline_peers.h"
+#include "cluster/orphaned_consumers.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
 
@@ -241,7 +242,7 @@ Diagnosis diagnose_responding(const Sample& sample,
             "If this persists, make sure that the config enables JetStream for the account, and "
             "restart the servers.",
             RemedyCommand{"To restart the servers once fixed", {"restart"}}};
-  if (is_catching_up(health))
+  if (is_catching_up(health) && find_orphaned_consumers(now, sample).empty())
     return {node,
             Health::catching_up,
             node + " is catching up: " + health.error,

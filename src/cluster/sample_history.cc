@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/sample_history.h"
 
+#include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -86,10 +87,34 @@ void SampleHistory::prune(base::Time now) {
   earlier_ = std::move(kept);
 }
 
+void SampleHistory::add_durations(Sample& sample) {
+  constexpr auto kRouteInterval =
+      kMaxRouteSilence + std::chrono::seconds(1);  // polls are not in step
+  if (sample.routez &&
+      (!recent_routes_ || sample.taken - recent_routes_->taken >= kRouteInterval)) {
+    const auto routes =
+        std::make_shared<const RouteSample>(RouteSample{sample.taken, *sample.routez});
+    earlier_routes_ = recent_routes_ ? recent_routes_ : routes;
+    recent_routes_ = routes;
+  }
+  if (sample.routez) sample.earlier_routes = earlier_routes_;
+
+  if (latest_ && latest_->jsz.meta_cluster && latest_->jsz.meta_cluster->leader.empty()) {
+    meta_leader_lost_ = meta_leader_lost_.value_or(latest_->taken);
+    sample.without_meta_leader = latest_->taken - *meta_leader_lost_;
+  } else {
+    meta_leader_lost_.reset();
+  }
+}
+
 void SampleHistory::complete(Sample& sample) {
   const auto id = sample.varz ? sample.varz->server_id : std::string();
   const auto is_same_process = [&](const auto& data) { return data && data->jsz.server_id == id; };
-  if (id != server_id_) previous_poll_.reset();
+  if (id != server_id_) {
+    previous_poll_.reset();
+    recent_routes_.reset();
+    meta_leader_lost_.reset();
+  }
   if (!is_same_process(latest_)) latest_.reset();
   if (!is_same_process(before_)) before_.reset();
   if (!latest_) earlier_.clear();
@@ -101,6 +126,7 @@ void SampleHistory::complete(Sample& sample) {
   sample.jetstream_interval = interval_;
   if (auth_results_of_ == id) sample.auth_results = auth_results_;
   if (id.empty()) return;
+  add_durations(sample);
 
   if (!is_same_process(first_))
     first_ = latest_ && latest_->healthz && latest_->healthz->ok() ? latest_ : nullptr;

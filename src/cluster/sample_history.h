@@ -76,6 +76,7 @@ class SampleHistory {
 
  private:
   void prune(base::Time now);
+  void add_durations(Sample& sample);
 
   std::string server_id_;
   std::shared_ptr<const JetStreamSample> first_;  // kept even if a poll fails
@@ -84,6 +85,9 @@ class SampleHistory {
   std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // newest first
   base::nanoseconds interval_{};
   std::optional<EarlierSample> previous_poll_;
+  std::shared_ptr<const RouteSample> earlier_routes_;
+  std::shared_ptr<const RouteSample> recent_routes_;  // the next earlier_routes_
+  std::optional<base::Time> meta_leader_lost_;
 
   struct ListedClients {
     std::string server_id = {};

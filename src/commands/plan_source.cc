@@ -681,7 +681,8 @@ findings::Findings to_findings(const std::vector<discover::MissingServer>& missi
                     server.is_route ? "A config has a route to this server, but it was not found"
                                     : "This server was not found",
                     server.cause),
-        server.is_route ? "Start the server, or remove the route from the configs."
+        server.is_route ? "If the server was replaced or removed, remove the route from the "
+                          "configs. Otherwise, start it."
                         : "Start the server, or leave it out if it is gone permanently."));
   }
   return found;

@@ -10,6 +10,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/version_facts.h"
 #include "cluster/cluster_diagnosis.h"
+#include "cluster/io/confirm_problems.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
@@ -193,7 +194,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
                         kMaxElectionTime,
                         kTimeBetweenSamples},
                        is_cluster_stable));
-  return now;
+  return cluster::confirm_problems(*session.poller, session.plan, std::move(now));
 }
 
 ReleasePath choose_release_path(const Session& session,

@@ -7,6 +7,7 @@
 #include "cluster/damage.h"
 #include "cluster/diagnosis.h"
 #include "cluster/io/compare_streams.h"
+#include "cluster/io/confirm_problems.h"
 #include "cluster/io/inspect_server.h"
 #include "cluster/logins.h"
 #include "cluster/offline_peers.h"
@@ -38,6 +39,14 @@ namespace commands {
 
 namespace {
 
+// Returns whether only an old route names the server, as after `natsctl replace`.
+bool is_retired(const Session& session,
+                const discover::MissingServer& server,
+                const cluster::Snapshot& snapshot) {
+  return server.is_route && server.is_down && cluster::peers_outside_of(snapshot).empty() &&
+         cluster::is_missing_from_meta_group(snapshot, server.name, session.servers());
+}
+
 // Returns the members, the excluded servers that the plan describes, and the temporary node if it
 // is running.
 std::vector<std::string> shown_servers(const Session& session, const cluster::Snapshot& snapshot) {
@@ -45,8 +54,9 @@ std::vector<std::string> shown_servers(const Session& session, const cluster::Sn
   for (const auto& name : session.found_down) {
     if (!base::contains(servers, name)) servers.push_back(name);
   }
-  for (const auto& server : session.missing)
-    servers.push_back(server.name);
+  for (const auto& server : session.missing) {
+    if (!is_retired(session, server, snapshot)) servers.push_back(server.name);
+  }
   for (const auto& node : session.plan.excluded_nodes)
     servers.push_back(node.name);
   const auto& temp = session.plan.temp_node;
@@ -151,6 +161,22 @@ Problems list_problems(const Session& session,
     problem->cause = finding.subject + ": " + finding.what;
     if (problem->cause.ends_with('.')) problem->cause.pop_back();
     problem->remedy = finding.remedy;
+  }
+  for (auto& problem : problems) {
+    if (problem.health == cluster::Health::down && session.plan.find(problem.node) == nullptr &&
+        cluster::find_follower(snapshot, problem.node))
+      problem.remedy +=
+          " If it was renamed or is permanently gone, see `natsctl repair --remove-peer`.";
+  }
+  for (const auto& server : session.missing) {
+    if (!is_retired(session, server, snapshot)) continue;
+    problems.push_back({server.name,
+                        cluster::Health::removed,
+                        "A config has a route to " + server.name + ", where no server runs",
+                        "The JetStream meta group is complete without it. If that server was "
+                        "replaced or removed, remove the route "
+                        "from the configs, and reload them.",
+                        cluster::reload_command()});
   }
   return problems;
 }
@@ -301,7 +327,8 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
 // call.
 int print_status(Session session, LiveRun& live_run) {
   session.poller->refresh();  // some diagnoses compare two samples
-  const auto snapshot = session.poller->fetch();
+  const auto snapshot =
+      cluster::confirm_problems(*session.poller, session.plan, session.poller->fetch());
   add_silent_peers(session, snapshot);
   const auto comparison = cluster::compare_streams(*session.poller);
   const auto damage = cluster::to_findings({.damages = comparison.damages});
@@ -337,6 +364,7 @@ int print_status(Session session, LiveRun& live_run) {
       output::print_line(line);
     std::string text;
     for (const auto& line : {output::describe_unnamed_servers(session.plan, snapshot),
+                             output::describe_clusters(snapshot),
                              output::jetstream_line(snapshot),
                              controller}) {
       if (!line.empty()) text += output::wrap(line, terminal.width);

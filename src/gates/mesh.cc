@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cluster/diagnosis.h"
 #include "cluster/restart_risks.h"
+#include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
 #include "gates/jetstream_context.h"
@@ -228,6 +229,11 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     if (mesh.size() > 1) check_routes(results, context, *node, mesh);
     check_no_new_routes(results, context, *node, mesh);
     check_links(results, context, *node);
+  }
+  for (const auto& [sender, receiver] : cluster::find_silent_routes(context.now)) {
+    if (base::contains(others, context.plan.find(sender)) &&
+        base::contains(others, context.plan.find(receiver)))
+      results.not_met(receiver, "nothing arrives from " + sender, "routes that carry messages");
   }
   return results.take();
 }

@@ -32,6 +32,8 @@ Result<RoutePeers> RoutePeers::from_json(const Json& json) {
     }
     auto& peer = routes.peers[entry->second];
     ++peer.connections;
+    peer.in_msgs += route["in_msgs"].unsigned_integer();
+    peer.out_msgs += route["out_msgs"].unsigned_integer();
     if (route["account"].text().empty()) ++peer.in_pool;
     peer.newest = std::max(peer.newest, route["rid"].unsigned_integer());
   }

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cluster/diagnosis.h"
+#include "cluster/offline_peers.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -17,7 +18,9 @@ namespace output {
 namespace {
 
 std::string route_peer_name(const nats::RoutePeer& peer, const cluster::Snapshot& snapshot) {
-  if (peer.remote_name && !peer.remote_name->empty()) return *peer.remote_name;
+  // A server without a name reports its ID as one.
+  if (const auto name = peer.remote_name.value_or(""); !name.empty() && name != peer.remote_id)
+    return name;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.varz && sample.varz->server_id == peer.remote_id) return node;
   }
@@ -126,6 +129,25 @@ Table cluster_table(const std::vector<std::string>& nodes,
   return table;
 }
 
+std::string describe_clusters(const cluster::Snapshot& snapshot) {
+  std::map<std::string, std::vector<std::string>> servers;  // by cluster
+  std::map<std::string, std::set<std::string>> gateways;
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (!sample.varz || !sample.gatewayz) continue;
+    servers[sample.gatewayz->name].push_back(node);
+    for (const auto& [remote, server] : sample.gatewayz->outbound)
+      gateways[sample.gatewayz->name].insert(remote);
+  }
+  std::vector<std::string> lines;
+  for (const auto& [name, nodes] : servers)
+    lines.push_back(fmt::format("Cluster {}: {}; {}{}",
+                                name,
+                                fmt::join(nodes, ", "),
+                                gateways[name].empty() ? "no connected gateway" : "gateways to ",
+                                fmt::join(gateways[name], ", ")));
+  return base::join(lines, "\n");
+}
+
 std::string explain_columns(const Table& table) {
   const bool has_drain = std::ranges::count(table.heads, "DRAIN") > 0;
   return has_drain ? "DRAIN is the time to move a server's clients away." : "";
@@ -139,6 +161,14 @@ std::string diagnoses_text(const std::vector<cluster::Diagnosis>& problems,
   const bool uses_jetstream = std::ranges::any_of(
       snapshot.nodes, [](const auto& node) { return cluster::has_jetstream(node.second); });
 
+  std::vector<std::string> nodes;
+  for (const auto& [node, sample] : snapshot.nodes)
+    nodes.push_back(node);
+  const auto is_former_peer = [&](const cluster::Diagnosis& server) {
+    return server.health == cluster::Health::down && cluster::peers_outside_of(snapshot).empty() &&
+           cluster::is_missing_from_meta_group(snapshot, server.node, nodes);
+  };
+
   std::string text;
   std::size_t of_cluster = 0;
   for (const auto& diagnosis : cluster::merge_unobserved(problems)) {
@@ -147,7 +177,7 @@ std::string diagnoses_text(const std::vector<cluster::Diagnosis>& problems,
     for (const auto& symptom : cluster::find_symptoms(snapshot, diagnosis))
       text += wrap(symptom, width, kSymptomIndent);
     // No other server reports these streams.
-    if (uses_jetstream && diagnosis.is_out_of_service())
+    if (uses_jetstream && diagnosis.is_out_of_service() && !is_former_peer(diagnosis))
       text += wrap("Any R1 streams on " + diagnosis.node + " are offline too, and are not listed.",
                    width,
                    kSymptomIndent);

@@ -53,4 +53,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
                         const Drains& drains = {},
                         const cluster::Inspections& inspections = {});
 
+// Returns a line for each cluster of a supercluster: "Cluster hub: h1, h2; gateways to east, west".
+std::string describe_clusters(const cluster::Snapshot& snapshot);
+
 }  // namespace output

@@ -2,6 +2,7 @@
 #include "run/cluster_sampler.h"
 
 #include "base/text.h"
+#include "cluster/silent_routes.h"
 
 #include <algorithm>
 #include <chrono>
@@ -29,6 +30,15 @@ std::string summarize_changes(std::vector<std::string> news) {
   return base::join(news, "\n");
 }
 
+std::vector<std::string> describe_broken_links(const cluster::Snapshot& now) {
+  constexpr std::size_t kMaxLinks = 3;
+  std::vector<std::string> links;
+  for (const auto& [sender, receiver] : cluster::find_silent_routes(now)) {
+    if (links.size() < kMaxLinks) links.push_back(receiver + " received nothing from " + sender);
+  }
+  return links;
+}
+
 }  // namespace
 
 ClusterSampler::ClusterSampler(Journal& journal,
@@ -46,7 +56,9 @@ ClusterSampler::ClusterSampler(Journal& journal,
               auto servers = cluster::server_statuses(now);
               auto news = summarize_changes(flows.observe(now, clock.now()));
               if (clock.now() < due && have_same_states(servers, written) && news.empty()) continue;
-              if (!journal.append_sample({servers, take_gaps()}, std::move(news))) continue;
+              if (!journal.append_sample({servers, take_gaps(), describe_broken_links(now)},
+                                         std::move(news)))
+                continue;
               due = clock.now() +
                     std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
               written = std::move(servers);

@@ -1,6 +1,6 @@
 # The timeout only ends a test that hangs. A path of several upgrades takes minutes while other tests run.
 tests(e2e_tests DEPENDS commands web output run actions cluster probe small_disk test_support libnats TIMEOUT 480
-      NO_UNITY access_test.cc configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc reload_test.cc silent_changes_test.cc streams_test.cc)
+      NO_UNITY access_test.cc configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc reload_test.cc remedies_test.cc silent_changes_test.cc streams_test.cc)
 
 # The preloaded library that kills natsctl at a journal event.
 add_library(kill_at MODULE preload/kill_at.cc)

@@ -85,7 +85,9 @@ TEST_SUITE("diagnosis") {
   TEST_CASE("a frozen server is not responding, and a killed one is down until a restart") {
     const e2e::Testbed testbed(diagnosed_cluster());
     testbed.up();
-    client_of_a(testbed).make_stream("ORDERS", 3);
+    auto client = client_of_a(testbed);
+    client.make_stream("ORDERS", 3);
+    support::eventually("a message is stored", [&] { return client.publish("ORDERS.new"); });
     const auto pid = testbed.pid_of("D");
     ::kill(pid, SIGSTOP);
     const auto frozen = wait_for_state(testbed, "not responding");
@@ -95,6 +97,7 @@ TEST_SUITE("diagnosis") {
     ::kill(pid, SIGKILL);
     CHECK(wait_for_state(testbed, "down").has("Start D"));
     apply_remedy(testbed, {"restart", "--only", "D"});
+    CHECK(client.state("ORDERS")["messages"].integer() > 0);
   }
 
   TEST_CASE("a server that restores its store is recovering, and is not restarted") {

@@ -125,6 +125,78 @@ TEST_SUITE("cluster: diagnosis of the cluster") {
     }
   }
 
+  TEST_CASE_FIXTURE(ClusterFixture, "a meta group that elects no leader has lost its quorum") {
+    jetstream.meta_leader = "";
+    jetstream.show(servers,
+                   [](const auto&, nats::Jsz& jsz) { jsz.meta_cluster->cluster_size = 5; });
+    CHECK(states() == States{Health::electing});
+    CHECK(cluster::has_unconfirmed_problem(servers.plan(), servers.snapshot({})));
+    adjust = [](auto& sample) { sample.without_meta_leader = 20s; };
+    REQUIRE(states() == States{Health::no_meta_quorum});
+    CHECK(diagnoses()[0].remedy.find("restore each old server_name") != std::string::npos);
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "two meta leaders are a split only if each hears a majority") {
+    const auto states_if_b_has_heard = [&](base::nanoseconds ago) {
+      jetstream.show(servers, [&](const std::string& node, nats::Jsz& jsz) {
+        if (node == "D") return;
+        jsz.meta_cluster->leader = node;
+        jsz.meta_cluster->replicas = {{.name = node == "A" ? "B" : "A"}, {.name = "D"}};
+        for (auto& peer : jsz.meta_cluster->replicas)
+          peer.active = node == "A" ? 500ms : ago;
+      });
+      return states();
+    };
+    CHECK(states_if_b_has_heard(500ms).empty());  // one sample may show a handover
+    CHECK(states_if_b_has_heard(500ms) == States{Health::split_meta_group});
+    CHECK(states_if_b_has_heard(6s).empty());
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "a route is silent if what was sent does not arrive") {
+    const auto states_with = [&](std::uint64_t before, std::uint64_t now, base::nanoseconds time) {
+      adjust = [=](cluster::Sample& sample) {
+        for (auto& route : sample.routez->peers)
+          route.out_msgs = route.in_msgs = 10;
+        auto earlier = *sample.routez;
+        if (sample.node == "B") {
+          earlier.peers.front().in_msgs = before;
+          sample.routez->peers.front().in_msgs = now;
+        }
+        sample.earlier_routes = std::make_shared<cluster::RouteSample>(
+            cluster::RouteSample{sample.taken - time, earlier});
+      };
+      return states();
+    };
+    CHECK(states_with(10, 10, 4s).empty());  // idle
+    CHECK(states_with(5, 7, 4s).empty());    // slow
+    CHECK(states_with(7, 7, 1s).empty());
+    REQUIRE(states_with(7, 7, 4s) == States{Health::no_route});
+    CHECK(diagnoses()[0].cause.starts_with("B receives nothing from A"));
+  }
+
+  TEST_CASE_FIXTURE(ClusterFixture, "a consumer is orphaned if it stays missing on all servers") {
+    const auto states_with = [&](const std::string& consumer, base::nanoseconds time) {
+      const auto text =
+          "JetStream consumer 'APP > ORDERS > " + consumer + "' is not current: consumer not found";
+      const auto error = base::Json::object(
+          {{"account", "APP"}, {"stream", "ORDERS"}, {"consumer", consumer}, {"error", text}});
+      adjust = [=](cluster::Sample& sample) {
+        if (sample.node != "D") return;
+        sample.healthz = {
+            .status = "unavailable", .error = text, .errors = base::Json::Array{error}};
+        auto earlier = *sample.jetstream;
+        earlier.taken -= time;
+        earlier.healthz = sample.healthz;
+        sample.jetstream_earlier = {std::make_shared<cluster::JetStreamSample>(earlier)};
+      };
+      return states();
+    };
+    CHECK(states_with("GHOST", 4s) == States{Health::consumer_orphaned});
+    CHECK(states_with("GHOST", 1s) == States{Health::catching_up});
+    CHECK(states_with(jetstream.streams.front().consumers.front().name, 4s) ==
+          States{Health::catching_up});
+  }
+
   TEST_CASE_FIXTURE(ClusterFixture, "an account is full once the next message may not fit") {
     adjust = [](cluster::Sample& sample) { sample.varz->max_payload = 1 << 20; };
     const auto with_usage = [&](std::uint64_t used, std::uint64_t limit) {
