@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "output/event_format.h"
 #include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/table.h"
@@ -33,6 +34,10 @@ std::string report_header(const RunResult& result, const run::Summary& summary, 
   for (const auto& one : summary.statements) {
     if (!is_in_footer(one.topic) && one.topic != run::Topic::follow_up)
       add(one.topic == run::Topic::result ? "" : one.label(), one.text);
+  }
+  for (const auto& step : result.steps) {
+    if (step.end != StepStatus::not_started && playbook::action_type(step.action).restarts_member())
+      add("restart", fmt::format("{} at {} UTC", step.node, time_of_day(step.started_at)));
   }
   for (const auto& change : state.changes)
     add("change", change);

@@ -101,7 +101,8 @@ std::optional<std::string> rejection_reason(ControlRequest request,
 base::Result<void> send_request(const RunStore& store,
                                 const std::string& run,
                                 ControlRequest request,
-                                const std::string& by) {
+                                const std::string& by,
+                                std::optional<std::uint64_t> question) {
   const auto state = fold(TRY(load_journal(store.journal_of(run))));
   const bool is_active = store.is_active(run);
   if (const auto rejection = rejection_reason(request, state, is_active))
@@ -112,8 +113,12 @@ base::Result<void> send_request(const RunStore& store,
                                    run,
                                    command_line(state.state_dir, {name_of(request), run})));
   }
-  if (request == ControlRequest::approve) return store.write_approval(run, state.question->seq, by);
-  return store.write_request(run, request, by);
+  if (request != ControlRequest::approve) return store.write_request(run, request, by);
+  if (question && *question != state.question->seq)
+    return base::Error(
+        base::ErrorCode::refused,
+        "nothing was approved, because the run now asks another question: " + state.question->text);
+  return store.write_approval(run, state.question->seq, by);
 }
 
 }  // namespace run

@@ -29,13 +29,14 @@ std::optional<std::string> rejection_reason(ControlRequest request,
 
 // Sends a request to the natsctl process that is executing the run, which may be the current
 // process. The journal records `by` as the sender. An approval applies only to the pending approval
-// request.
+// request. `question` is the Question::seq that the sender was shown, if that is known.
 //
 // Fails with ErrorCode::refused and a user-facing message if no process is executing the run or the
 // request does not apply. Thread-safe.
 base::Result<void> send_request(const RunStore& store,
                                 const std::string& run,
                                 ControlRequest request,
-                                const std::string& by);
+                                const std::string& by,
+                                std::optional<std::uint64_t> question = {});
 
 }  // namespace run

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "run/control_request.h"
+#include "run/next_steps.h"
 #include "web/headline.h"
 
 #include <algorithm>
@@ -172,7 +173,8 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
     return {"failed", is_returned ? "failed, recovered" : "failed"};
 
   if (node == page.progress.temp_node) {
-    if (state.has_temp_node()) return {"done", "running"};
+    if (state.has_temp_node())
+      return {"done", is_executing(page) ? "added" : "not removed by this run"};
     return {"pending", page.first_versions.contains(node) ? "removed" : "not started"};
   }
 
@@ -181,7 +183,10 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
     return {"done", "skipped"};
   if (!state.has_steps_left(node))
     return {"done", state.phase_of(node) != run::NodePhase::pending ? "done" : "not changed"};
-  if (state.phase_of(node) != run::NodePhase::pending)
+  // A node stays pending until its first change, and no step is current between two steps.
+  const bool has_turn = is_executing(page) && !state.question && !state.hold &&
+                        !page.result.steps.empty() && page.result.steps.back().node == node;
+  if (has_turn || state.phase_of(node) != run::NodePhase::pending)
     return is_executing(page) ? std::pair("active", "in progress")
                               : std::pair("undone", "partly changed");
   return {"pending", is_executing(page) ? "pending" : "not changed"};
@@ -199,14 +204,18 @@ std::string style_of(std::optional<cluster::Health> health) {
 }
 
 Json node_json(const PageState& page, const std::string& node) {
-  const auto [state, label] = state_of_node(page, node);
+  const auto at = page.progress.statuses.find(node);
+  const auto status = at == page.progress.statuses.end() ? cluster::ServerStatus() : at->second;
+  auto [state, label] = state_of_node(page, node);
+  if (label == "done" && status.health && cluster::Diagnosis{{}, *status.health}.is_at_fault()) {
+    state = "failed";
+    label = "changed, now " + status.state();
+  }
   const bool is_temporary = node == page.progress.temp_node;
   auto json = Json::object(
       {{"name", node}, {"state", state}, {"label", label}, {"temporary", is_temporary}});
   if (is_temporary && !page.state().has_temp_node()) return json;
 
-  const auto at = page.progress.statuses.find(node);
-  const auto status = at == page.progress.statuses.end() ? cluster::ServerStatus() : at->second;
   const auto first = page.first_versions.find(node);
   if (first != page.first_versions.end() && first->second != status.version)
     json.set("was", first->second);
@@ -231,13 +240,37 @@ Json nodes_json(const PageState& page) {
   return nodes;
 }
 
+bool is_rolling_back(const run::RunState& state) {
+  return run::record_of(state).is_rolling_back() && !run::keeps_release(state.steps) &&
+         !state.predecessor;
+}
+
+// A rollback makes steps pending again, so it counts servers. An abort has nothing to count.
+Json progress_json(const PageState& page) {
+  const auto& state = page.state();
+  if (is_rolling_back(state)) {
+    const auto done = page.returned.size();
+    return Json::object({{"done", done},
+                         {"all", done + run::nodes_to_roll_back(state).size()},
+                         {"unit", "servers rolled back"}});
+  }
+  if (state.request) return {};
+  const auto all = state.steps.list.size();
+  return Json::object(
+      {{"done", all - state.remaining_steps().size()}, {"all", all}, {"unit", "steps"}});
+}
+
 std::string describe_versions(const PageState& page) {
   std::vector<std::string> before;
   for (const auto& [node, version] : page.first_versions) {
     const bool is_other = node != page.progress.temp_node && version != page.state().release;
     if (is_other && !base::contains(before, version)) before.push_back(version);
   }
-  return (before.empty() ? "" : base::join(before, ", ") + " → ") + page.state().release;
+  const auto& state = page.state();
+  if (before.empty()) return state.release;
+  if (is_rolling_back(state) || (state.reason && run::is_rolled_back(*state.reason)))
+    return state.release + " → " + base::join(before, ", ") + " (rollback)";
+  return base::join(before, ", ") + " → " + state.release;
 }
 
 Json findings_json(const run::RunState& state) {
@@ -320,7 +353,6 @@ Json page_data(const PageState& page, base::WallTime now) {
   const bool is_live = is_executing(page);
   now = is_live ? std::max(now, state.ended) : state.ended;
   const auto headline = headline_of(page);
-  const auto all_steps = state.steps.list.size();
 
   auto data = Json::object(
       {{"status", kStatusNames.at(static_cast<std::size_t>(headline.status))},
@@ -334,8 +366,11 @@ Json page_data(const PageState& page, base::WallTime now) {
        {"started", epoch_milliseconds(state.started)},
        {"duration",
         base::format_duration(std::chrono::round<std::chrono::seconds>(now - state.started))},
-       {"steps", all_steps},
-       {"steps_done", all_steps - state.remaining_steps().size()}});
+       {"run", state.run},
+       {"resumable", state.phase != run::Phase::finished},
+       {"progress", progress_json(page)}});
+  if (state.reason) data.set("ended", epoch_milliseconds(state.ended));
+  if (state.question) data.set("question", state.question->seq);
   if (is_live && !state.request && !state.failed && headline.status == Status::running) {
     const auto remaining = output::remaining_time(page.progress, now);
     data.set("remaining",
@@ -345,7 +380,7 @@ Json page_data(const PageState& page, base::WallTime now) {
     data.set("failed_step", step_json(page, *failed, now));
 
   auto history = Json::array();
-  for (const auto& [time, what, by] : page.interventions)
+  for (const auto& [time, what, by] : page.history)
     history.push(Json::object({{"time", epoch_milliseconds(time)}, {"what", what}, {"by", by}}));
   data.set("history", std::move(history));
   data.set("findings", findings_json(state));

@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/page_state.h"
 
+#include "run/status.h"
+
 #include <algorithm>
 
 namespace web {
 
 namespace {
 
-std::optional<OperatorAction> operator_action_of(const run::Event& event) {
+std::optional<HistoryEntry> history_entry_of(const run::Event& event) {
   if (const auto* started = event.as<run::RunStarted>())
-    return OperatorAction{event.time, "Started", started->user};
+    return HistoryEntry{event.time, "Started", started->user};
   if (const auto* resumed = event.as<run::RunResumed>())
-    return OperatorAction{event.time, "Resumed", resumed->by};
+    return HistoryEntry{event.time, "Resumed", resumed->by};
   if (const auto* given = event.as<run::ApprovalGiven>())
-    return OperatorAction{event.time, "Approved after " + event.node, given->by};
+    return HistoryEntry{event.time, "Approved after " + event.node, given->by};
   if (const auto* received = event.as<run::RequestReceived>()) {
     const auto* what = received->request == run::ControlRequest::pause   ? "Paused"
                        : received->request == run::ControlRequest::abort ? "Aborted"
                                                                          : "Rollback started";
-    return OperatorAction{event.time, what, received->by};
+    return HistoryEntry{event.time, what, received->by};
   }
-  if (event.is<run::HoldStarted>()) return OperatorAction{event.time, "Held: " + event.text};
-  if (event.is<run::HoldEnded>()) return OperatorAction{event.time, "Hold released"};
+  if (event.is<run::HoldStarted>()) return HistoryEntry{event.time, "Held: " + event.text};
+  if (event.is<run::HoldEnded>()) return HistoryEntry{event.time, "Hold released"};
+  if (event.is<run::StepFailed>())
+    return HistoryEntry{event.time, "Step " + event.step + " failed"};
+  if (event.is<run::ServerExited>() || (event.is<run::ClusterSampled>() && !event.text.empty()))
+    return HistoryEntry{event.time, event.text};
+  if (const auto* ending = event.ending())
+    return HistoryEntry{event.time, "Stopped: " + run::word_for(run::status_of(ending->reason))};
   return std::nullopt;
 }
 
@@ -34,8 +42,10 @@ void PageState::apply(const run::Event& event) {
   const std::string name = is_of_step ? result.steps.back().action : "";
   const auto& action = playbook::action_type(name);
   timeline.apply(event, action);
-  if (auto intervention = operator_action_of(event))
-    interventions.push_back(*std::move(intervention));
+  if (auto entry = history_entry_of(event)) history.push_back(*std::move(entry));
+
+  if (event.is<run::StepStarted>() && action.restarts_member())
+    history.push_back({event.time, "Restart of " + event.node + " began"});
 
   if (const auto* started = event.as<run::RunStarted>()) {
     natsctl = started->natsctl;

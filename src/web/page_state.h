@@ -14,9 +14,8 @@
 
 namespace web {
 
-// An entry in the run's history of operator actions, e.g. that alice@laptop approved continuing
-// after node B.
-struct OperatorAction {
+// An entry in the run's history: a restart, a failure, or an action of an operator.
+struct HistoryEntry {
   base::WallTime time = {};
   std::string what = {};
   std::string by = {};
@@ -29,7 +28,7 @@ struct PageState {
   output::RunResult result;
   Timeline timeline;
   std::string natsctl;  // natsctl version
-  std::vector<OperatorAction> interventions;
+  std::vector<HistoryEntry> history;
   std::map<std::string, std::string> first_versions;  // by node
   // Servers that were rolled back and have not been changed since.
   std::set<std::string> returned;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/site.h"
 
+#include "base/text.h"
 #include "base/units.h"
 #include "run/control_request.h"
 #include "run/journal.h"
@@ -21,7 +22,7 @@ namespace {
 
 constexpr base::milliseconds kMinUpdateInterval{500};
 constexpr int kIdleFactor = 20;  // the updates of a large run take at most 5 % of a core
-constexpr std::chrono::seconds kHeartbeatInterval{3};  // a write detects a disconnected client
+constexpr std::chrono::seconds kHeartbeatInterval{3};  // lets both ends detect a dead connection
 
 // Applies new events to the page, and checks whether a process is still executing the run.
 base::Result<void> update_page_state(PageState& page,
@@ -122,6 +123,7 @@ void Site::follow(const std::stop_token& stop) {
 
 void Site::publish(const PageState& page, const std::string& problem) {
   auto data = page_data(page, base::wall_now());
+  if (!page.state().run.empty()) data.set("report", store_.report_of(page.state().run).string());
   if (!problem.empty()) data.set("problem", "This page is out of date. " + problem);
   auto event = fmt::format("data: {}\n\n", data.dump());
   auto snapshot = std::make_shared<const Snapshot>(
@@ -167,7 +169,7 @@ HttpResponse Site::stream_events(Role role) {
                sent = std::shared_ptr<const Snapshot>()]() mutable -> std::optional<std::string> {
     const auto previous = std::exchange(sent, next_snapshot(sent));
     if (!sent) return std::nullopt;
-    return sent == previous ? ":\n\n" : sent->event;
+    return sent == previous ? "event: alive\ndata:\n\n" : sent->event;
   };
   // X-Accel-Buffering stops nginx from buffering the events.
   return {.type = "text/event-stream",
@@ -183,8 +185,15 @@ HttpResponse Site::control(const HttpRequest& request) {
     return {.status = 404, .body = "Unknown control request.\n"};
   const std::unique_lock lock(control_mutex_, std::try_to_lock);
   if (!lock) return {.status = 429, .body = "Another request is being handled. Try again.\n"};
-  const auto sent = run::send_request(
-      store_, next_snapshot({})->run, *wanted, fmt::format("the web page ({})", request.peer));
+  // An approval names its question, because the page may be stale. No question has the number 0.
+  const auto run = next_snapshot({})->run;
+  const auto question = base::parse_int(request.parameter("question"));
+  const bool is_named = question && request.parameter("run") == run;
+  const auto sent = run::send_request(store_,
+                                      run,
+                                      *wanted,
+                                      fmt::format("the web page ({})", request.peer),
+                                      is_named ? static_cast<std::uint64_t>(*question) : 0);
   if (!sent) return {.status = 409, .body = sent.error().what + "\n"};
   return {.status = 202};
 }

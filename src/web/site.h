@@ -25,7 +25,7 @@ namespace web {
 //   GET  /                          the page
 //   GET  /events                    server-sent events, each with the full page data
 //   GET  /metrics                   Prometheus metrics
-//   POST /pause, /approve, /abort   control requests
+//   POST /pause, /approve, /abort   control requests; /approve needs ?run=ID&question=SEQ
 //
 // A single thread tails the journal and publishes snapshots. Clients receive only the latest
 // snapshot, so slow clients skip updates. Viewers never read the journal or hold a lock that the

@@ -4,6 +4,8 @@
 
 const MAX_LARGE_NODES = 12;
 const MAX_LIST_ITEMS = 5;
+const MAX_SILENCE_MS = 8000;  // natsctl sends a heartbeat every three seconds
+const RETRY_MS = 3000;
 
 const isServed = document.documentElement.dataset.source === "server";
 const token = new URLSearchParams(location.search).get("token");
@@ -13,6 +15,7 @@ let run = JSON.parse(byId("data").textContent);
 const mayControl = run.may_control;  // updates do not repeat it
 let isConnected = isServed;
 let refusal = "";  // why the last button had no effect
+let approved = "";  // the question that this page has answered
 
 // Returns a new element. Children that are false, empty or undefined are left out.
 function el(tag, attributes, ...children) {
@@ -53,6 +56,22 @@ function summaryLines() {
   return run.summary.filter(isShown).map(({ text, warning }) => el("p", warning ? { class: "warning" } : {}, text));
 }
 
+const question = () => `run=${encodeURIComponent(run.run)}&question=${run.question}`;
+
+// Returns what the reader must know if the page no longer follows the run.
+function describeStaleness() {
+  if (!isServed || isConnected) return "";
+  if (run.active) return "This page is out of date: the connection to natsctl was lost. It shows the last known state.";
+  return run.resumable ? "natsctl has exited, so this page does not show whether the run has been resumed. To follow it, " +
+    "add --web to the command that resumes it, or run natsctl report --web, and open the URL that natsctl prints." : "";
+}
+
+function describeLifetime() {
+  if (!isServed || !run.report) return "";
+  return isConnected ? `This page can be loaded only while natsctl is running. Afterwards, open ${run.report}`
+    : `Reloading fails once natsctl has exited. Its report is ${run.report}`;
+}
+
 function renderHero() {
   const isLive = run.active && isConnected;
   const isStale = run.active && !isConnected;
@@ -63,14 +82,18 @@ function renderHero() {
     el("span", {}, isLive ? "● Live from natsctl" : isStale ? "Not connected" : "Report by natsctl"),
   ]);
   patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" ")), summaryLines()]);
-  patch(byId("progress"), run.active ? [
-    el("progress", { max: run.steps, value: run.steps_done, "aria-label": "Completed steps" }),
-    hint(`${run.steps_done} of ${run.steps} steps`, run.remaining && `, about ${run.remaining} left`),
+  const { done, all, unit } = run.progress ?? {};
+  patch(byId("progress"), run.active && unit ? [
+    el("progress", { max: all, value: done, "aria-label": "Progress" }),
+    hint(`${done} of ${all} ${unit}`, run.remaining && `, about ${run.remaining} left`),
   ] : []);
   for (const name of ["approve", "pause", "abort"]) byId(name).hidden = !isLive || !mayControl || !run.buttons.includes(name);
-  patch(byId("notice"), [isStale ? "The connection to natsctl was lost. Showing the last known state." : run.problem || refusal || run.pending]);
-  const started = run.started && dateOf(run.started, { year: "numeric", timeZoneName: "short" });
-  const facts = [["Version", run.versions], ["Duration", run.duration], ["Started", started], ["Started by", run.user]];
+  if (approved === question()) byId("approve").hidden = true;
+  if (byId("abort").hidden) byId("confirm-abort").close();
+  patch(byId("notice"), [describeStaleness() || run.problem || refusal || run.pending]);
+  patch(byId("lifetime"), [describeLifetime()]);
+  const [started, ended] = [run.started, run.ended].map((time) => time && dateOf(time, { year: "numeric", timeZoneName: "short" }));
+  const facts = [["Version", run.versions], ["Duration", run.duration], ["Started", started], ["Ended", ended], ["Started by", run.user]];
   patch(byId("facts"), facts.filter(([, text]) => text).map((fact) => el("div", {}, definitions([fact]))));
 }
 
@@ -179,10 +202,24 @@ function render() {
   renderCharts();
 }
 
-// natsctl ends the stream when it exits. If the run had not stopped by then, the page tries again.
+// natsctl ends the stream when it exits, but a proxy or a sleeping laptop can also stall it. The page tries again until the run has finished.
 function follow() {
   const events = new EventSource(`events?token=${encodeURIComponent(token)}`);
+  const disconnect = () => {
+    clearTimeout(watchdog);
+    events.close();
+    isConnected = false;
+    renderHero();
+    if (run.resumable) setTimeout(follow, RETRY_MS);
+  };
+  let watchdog = setTimeout(disconnect, MAX_SILENCE_MS);
+  const noteContact = () => {
+    clearTimeout(watchdog);
+    watchdog = setTimeout(disconnect, MAX_SILENCE_MS);
+  };
+  events.addEventListener("alive", noteContact);
   events.onmessage = ({ data }) => {
+    noteContact();
     const next = JSON.parse(data);
     if (next.status !== run.status) refusal = "";
     run = next;
@@ -190,27 +227,32 @@ function follow() {
     if (!document.hidden) render();
     document.title = run.title;
   };
-  events.onerror = () => {
-    events.close();
-    isConnected = false;
-    renderHero();
-    if (run.active) setTimeout(follow, 3000);
-  };
+  events.onerror = disconnect;
 }
 
-async function send(request) {
+// Returns whether natsctl has accepted the request.
+async function send(request, query = "") {
   try {
-    const response = await fetch(request, { method: "POST", headers: { Authorization: `Bearer ${token}` } });
+    const response = await fetch(`${request}?${query}`, { method: "POST", headers: { Authorization: `Bearer ${token}` } });
     refusal = response.ok ? "" : await response.text();
   } catch {
     refusal = `natsctl did not respond, so the ${request} request may not have arrived.`;
   }
   renderHero();
+  return !refusal;
 }
 
-byId("approve").onclick = () => send("approve");
-byId("pause").onclick = () => send("pause");
-byId("abort").onclick = () => byId("confirm-abort").showModal();
+// The second click of a double click must not answer the next question, or hit the button that has moved under the pointer.
+byId("approve").onclick = async ({ detail }) => {
+  if (detail > 1) return;
+  approved = question();
+  renderHero();
+  if (await send("approve", approved)) return;
+  approved = "";
+  renderHero();
+};
+byId("pause").onclick = ({ detail }) => detail > 1 || send("pause");
+byId("abort").onclick = ({ detail }) => detail > 1 || byId("confirm-abort").showModal();
 byId("keep-running").onclick = () => byId("confirm-abort").close();
 byId("really-abort").onclick = () => {
   byId("confirm-abort").close();

@@ -9,6 +9,7 @@
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 #include "tests/support/wire.h"
+#include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/js_clients.h"
 #include "tests/system/e2e/testbed.h"
 #include "tests/unit/web/long_run.h"
@@ -62,7 +63,9 @@ struct WatchedUpgrade {
     return natsctl;
   }
 
-  e2e::CommandOutput watch(const e2e::Testbed& testbed, const std::string& scenario) const {
+  e2e::CommandOutput watch(const e2e::Testbed& testbed,
+                           const std::string& scenario,
+                           const std::string& approve = "first-node") const {
     e2e::js_directory();  // may take a while
     const auto alert = testbed.file("alert", "");
     const auto natsctl = start(testbed,
@@ -70,7 +73,7 @@ struct WatchedUpgrade {
                                 testbed.plan(),
                                 "--yes",
                                 "--approve",
-                                "first-node",
+                                approve,
                                 "--hold-while",
                                 "test -e " + alert});
     browse({scenario, url(), alert});
@@ -120,6 +123,41 @@ TEST_CASE_FIXTURE(WatchedUpgrade, "an operator sees why an upgrade failed, and t
   CHECK(prometheus.line_with(R"(state="failed")").ends_with(" 1"));
   report->signal(SIGINT);
   CHECK(report->wait().exit_code == 0);
+}
+
+TEST_CASE_FIXTURE(WatchedUpgrade, "slow: a stale page says so, and approves no other server") {
+  if (!has_browser()) return support::skip(kNoBrowser);
+  const e2e::Testbed testbed({.members = {"A", "B", "D"}});
+  testbed.up();
+  const auto result = watch(testbed, "stale", "each-node");
+  CHECK_MESSAGE(support::ended_with(result, run::Reason::paused), result.text);
+  CHECK(std::ranges::count_if(testbed.server_ids(), [&](const auto& server) {
+          return testbed.version(server.first) == support::Release::broker_next().version;
+        }) == 2);
+}
+
+TEST_CASE("slow: the report states the outage and the earlier failure of a resumed run") {
+  if (!has_browser()) return support::skip(kNoBrowser);
+  e2e::TestbedOptions setup{.members = {"A", "B", "D"}, .jetstream = true};
+  setup.from = setup.to = support::Release::real("2.10");
+  setup.accepted = {"stream-offline"};
+  const support::TempDir dir;
+  setup.plan = fmt::format("hooks: {{ after_node: [test -e {}] }}\n", (dir / "ready").string());
+  const e2e::Testbed testbed(setup);
+  testbed.up();
+  e2e::JetStreamClient({fmt::format("nats://127.0.0.1:{}", testbed.client_port("A"))})
+      .make_stream("LOGS", 1);
+  const auto failed = testbed.natsctl({"restart", testbed.plan(), "--yes"});
+  REQUIRE_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
+  dir.file("ready", "");
+  const auto resumed = testbed.natsctl({"resume"});
+  REQUIRE_MESSAGE(resumed.exit_code == 0, resumed.text);
+
+  const auto at = resumed.text.find("R1 and R2 streams were offline");
+  REQUIRE_MESSAGE(at != std::string::npos, resumed.text);
+  const auto outage = resumed.text.substr(at, resumed.text.find('\n', at) - at);
+  const auto lines = outage + "\n1 of 1 stream is complete\nEarlier failures\n/after-1 failed";
+  browse({"summary", testbed.newest_run() / "report.html", dir.file("lines", lines)});
 }
 
 TEST_CASE(

@@ -114,6 +114,42 @@ TEST_CASE("the page of a rollback shows which nodes were rolled back") {
   const auto data = data_of(fixture.events());
   CHECK(data["status"].text() == "rolled_back");
   CHECK(each(data["nodes"], "state") == Texts{"undone", "undone", "pending"});
+
+  auto events = fixture.events();
+  events.insert(events.begin() + 1, run::Event{.data = counted(0, 1s)});
+  CHECK(data_of(events)["versions"].text() == "2.0 → 1.0 (rollback)");
+  web::PageState page;
+  page.is_active = true;
+  std::vector<std::int64_t> done;
+  for (const auto& event : events) {
+    page.apply(event);
+    if (page.state().request)
+      done.push_back(web::page_data(page, {})["progress"]["done"].integer());
+  }
+  CHECK(std::ranges::is_sorted(done));
+  CHECK(done.back() == 2);
+}
+
+TEST_CASE("a server is not pending between its steps, and not done while it is down") {
+  auto events = until_b_drains();
+  events.push_back({.data = run::ClusterSampled{{{"A", {.health = cluster::Health::down}}}}});
+  CHECK(each(data_of(events, true)["nodes"], "label").at(0) == "changed, now down");
+  while (!events.back().is<run::StepFinished>() || events.back().step != "B/wait")
+    events.pop_back();
+  CHECK(each(data_of(events, true)["nodes"], "label").at(1) == "in progress");
+}
+
+TEST_CASE("an abort that a failure has prevented is reported") {
+  runner_fixture::RunnerFixture fixture;
+  fixture.unhealthy_release = "2.0";
+  auto is_requested = false;
+  fixture.when_waiting = [&](const std::string& step) { is_requested |= step == "A/restart-node"; };
+  fixture.options.pending_request = [&] {
+    return is_requested ? std::optional(run::RequestReceived{.by = "bob"}) : std::nullopt;
+  };
+  fixture.upgrade();
+  CHECK(has_part(data_of(fixture.events())["summary"].dump(),
+                 "The abort requested by bob was not carried out"));
 }
 
 TEST_CASE("a waiting gate shows its unmet conditions with expected and actual values") {

@@ -87,6 +87,21 @@ TEST_CASE("the word after --web is an address only if it cannot be a plan, a URL
     CHECK_FALSE_MESSAGE(web::looks_like_address(word), word);
 }
 
+TEST_CASE_FIXTURE(SiteFixture, "an approval is accepted only for the question that it names") {
+  REQUIRE(journal.append({.text = "Continue?", .data = run::ApprovalRequested()}));
+  const auto seq = journal.events().back().seq;
+  serve();
+  const auto approve = [&](const std::string& run, std::uint64_t question) {
+    return status(fmt::format("POST /approve?run={}&question={}", run, question), kBearer);
+  };
+  CHECK(status("POST /approve", kBearer) == 409);
+  CHECK(approve(id, seq - 1) == 409);
+  CHECK(approve("another", seq) == 409);
+  CHECK_FALSE(store.pending_approval(id, seq));
+  CHECK(approve(id, seq) == 202);
+  CHECK(store.pending_approval(id, seq));
+}
+
 TEST_CASE("an address other than the loopback needs TLS or --web-insecure") {
   for (const auto* address : {"0.0.0.0:8080", "10.1.2.3", "[::]:8080", "127.example.org:8080"}) {
     CAPTURE(address);

@@ -1,7 +1,7 @@
 // page.mjs SCENARIO URL|FILE [ARGUMENT]: opens the page of a run, does what a person would do, and asserts what that person sees.
 // In every scenario the page must make no request to another server, and cause no error. ../web_test.cc runs the upgrades.
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import axe from "axe-core";
 import { LAPTOP, PHONE, launch } from "./browser.mjs";
@@ -15,7 +15,9 @@ page.setDefaultTimeout(90_000);
 const problems = [];
 page.on("pageerror", (error) => problems.push(error.message));
 page.on("dialog", (dialog) => problems.push(`a script has run: ${dialog.message()}`));
-page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+// The page looks for a resumed run after natsctl has exited, and one scenario provokes a refusal.
+const isExpected = (text) => /ERR_CONNECTION_REFUSED|status of 409/.test(text);
+page.on("console", (message) => message.type() === "error" && !isExpected(message.text()) && problems.push(message.text()));
 page.on("request", (request) => {
   const isOwn = url.protocol === "file:" ? request.url() === url.href : request.url().startsWith(`${url.origin}/`);
   if (!isOwn) problems.push(`external request: ${request.url()}`);
@@ -95,7 +97,52 @@ const scenarios = {
     await shows(section("What to do next"), /natsctl resume \d+-/);
     await shows(section("Servers"), /failed, recovered\s+2\.10\.27\s+healthy/);
     await shows(section("Steps"), /restart-node[^]*failed[^]*: recovery/);
+    await page.getByRole("alert").getByText("does not show whether the run has been resumed").waitFor();
+    await shows(page.locator("header"), /Its report is \S+report\.html/);
     await isAccessible();
+  },
+
+  // Every line that the terminal has printed, in the file `argument`, is on the page.
+  async summary() {
+    await page.goto(url.href);
+    const text = await page.locator("body").innerText();
+    for (const line of readFileSync(argument, "utf8").trim().split("\n")) assert(text.includes(line), line);
+    await shows(page.locator("header"), /Ended\s+\d+ \w+ \d{4}/);
+    await shows(section("Activity"), /\d\d:\d\d:\d\d\s+Restart of A began/);
+  },
+
+  // The first tab stops receiving events, while a second one approves.
+  async stale() {
+    await page.addInitScript(() => {
+      const Source = EventSource;
+      globalThis.EventSource = class extends Source {
+        constructor(address) {
+          super(address);
+          for (const type of ["message", "alive"]) this.addEventListener(type, (event) => globalThis.isStalled && event.stopImmediatePropagation());
+        }
+      };
+    });
+    await page.clock.install();
+    await page.goto(url.href);
+    await endTheHold();
+    await headline("is waiting for approval");
+    await page.clock.pauseAt(await page.evaluate(() => Date.now() + 1000));
+    await page.evaluate(() => { globalThis.isStalled = true; });
+
+    const other = await browser.newPage();
+    await other.goto(url.href);
+    const asked = await other.getByText("is done. Continue with").innerText();
+    await other.getByRole("button", { name: "Approve" }).dblclick();
+    await other.getByText("is done. Continue with").filter({ hasNotText: asked.split(" ")[0] + " is done" }).waitFor({ timeout: 90_000 });
+    assert.equal(await other.getByRole("alert").count(), 0);
+
+    await page.getByRole("button", { name: "Approve" }).click();
+    await page.getByRole("alert").getByText("nothing was approved").waitFor();
+    await page.getByRole("button", { name: "Abort…" }).click();
+    await page.clock.runFor(9000);
+    await page.getByRole("alert").getByText("This page is out of date").waitFor();
+    assert.deepEqual(await buttons(), []);
+    await other.getByRole("button", { name: "Pause" }).click();
   },
 
   // Measures the processor time of the page, which other programs on a busy host do not lengthen.
