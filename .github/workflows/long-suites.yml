@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [faults, seeds, streams, matrix, scale, sweep]
+        suite: [faults, seeds, streams, matrix, scale, sweep, controller, victims, canary]
         include:
           - suite: setups
             variables: PLATFORM=processes SEED=${{ github.run_number }}

@@ -171,14 +171,6 @@ TEST_SUITE("controller sequences") {
     run_sequences(7, 13);
   }
 
-  TEST_CASE("the controller reports a crash loop for which a run is waiting") {
-    run_sequences(97, 97);
-  }
-
-  TEST_CASE("the controller replaces a Pending Pod while it ends a lockout") {
-    run_sequences(281, 281);
-  }
-
   // `make test-long SUITE=controller` runs these. SEQUENCE=7 selects one, and prints its log.
   TEST_CASE("the controller stays right through 500 sequences" * doctest::skip()) {
     const auto seed = base::parse_int(base::environment_variable("SEQUENCE"));

@@ -163,6 +163,38 @@ TEST_SUITE("controller") {
     expect(release, "Current");
   }
 
+  TEST_CASE("controller: a crash loop that holds up a rollout is reported") {
+    HelmRelease release({.clients = 1, .replicas = 5});
+    release.kubernetes.crashing.insert("nats-2");
+    release.wait(15s);
+    change_cpu(release, "1000");
+    expect(release, "RollingOut");
+    expect(release, "Unhealthy", "nats-2: Look for the cause in its log");
+    CHECK(release.reason().find("holds up the rollout") != std::string::npos);
+  }
+
+  TEST_CASE("controller: a Pending Pod is replaced while a lockout is ended") {
+    HelmRelease release({.password_in = PasswordIn::mounted_secret,
+                         .is_hashed = true,
+                         .clients = 9,
+                         .replicas = 5});
+    release.set_password("second");
+    expect(release, "Failed", "Revert the change");
+    change_cpu(release, "1000");  // no node has that much
+    release.wait(1min);
+    release.world().crash(release.world().hosts.at("nats-0"));  // it starts with the new password
+    release.wait(7min);
+    release.evict_unprepared("nats-2");
+    release.wait(1min);
+    CHECK(release.state() == "Failed");
+    CHECK(release.count_accepting() < 4);
+
+    release.set_password("first");
+    release.commit({.tag = "2.14.5", .replicas = 5});
+    release.wait(3min);
+    CHECK_MESSAGE(release.count_accepting() == 5, release.log());
+  }
+
   TEST_CASE("controller: a Pending Pod gets a Warning, and the others their certificate") {
     HelmRelease release({});
     release.kubernetes.unschedulable.insert("nats-2");

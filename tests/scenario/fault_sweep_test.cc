@@ -139,6 +139,14 @@ class Trial {
       CHECK(says("crashed (SIGKILL) on 2.14.5"));
   }
 
+  // Checks that natsctl does not take its own lack of access for the fault of a server (I38).
+  void check_no_blame() {
+    INFO(transcript_);
+    for (const auto* blame : {"✗", " is not responding", " did not respond", "miss messages"})
+      CHECK_MESSAGE(last().output.find(blame) == std::string::npos, blame);
+    check_other_servers();
+  }
+
   // Does what natsctl has suggested, and removes the fault first if that is the condition.
   void follow(const Suggestion& suggestion) {
     const auto& command = suggestion.command;
@@ -228,6 +236,19 @@ void sweep_failures(const Job& job, const std::string& fault) {
     try_failure(job, step, fault, server_of(job, step));
 }
 
+// natsctl loses its access to all members for a while.
+void sweep_loss_of_access(const Job& job) {
+  std::vector<std::string> events;
+  for (const std::string server : {"A", "B", "C"})
+    events.push_back(server + " is-unreachable;after 40s: " + server + " is-reachable");
+  for (const auto& step : steps_of(job))
+    try_failure(job,
+                step,
+                base::join(events, ";"),
+                server_of(job, step),
+                std::mem_fn(&Trial::check_no_blame));
+}
+
 // Depending on the step, each server is the current one, a changed one, an untouched one, or the
 // meta leader. The servers take turns, beginning with `first`, unless SWEEP_VICTIMS lists them.
 void sweep_failures_of_any_server(const Job& job, const std::string& fault, std::size_t first) {
@@ -308,6 +329,14 @@ TEST_SUITE("fault sweep") {
     job.setup += "\nedit plan.yaml 'timeout: 10s' 'timeout: 20s'";
     sweep_delays(job,
                  "C falls-behind 8s;publish ORDERS;B recovers-store-in 18s;B catches-up-in 25s");
+  }
+
+  TEST_CASE("system: sweep of an upgrade: natsctl loses its access") {
+    sweep_loss_of_access(kUpgrade);
+  }
+
+  TEST_CASE("system: sweep of a reload: natsctl loses its access") {
+    sweep_loss_of_access(kReloadWithJetStream);
   }
 
   SWEEP("system: sweep of a reload", kReload)

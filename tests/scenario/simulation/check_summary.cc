@@ -2,6 +2,9 @@
 
 // Compares what a run has said and journaled with what has happened in the simulation.
 #include "base/text.h"
+#include "output/notification.h"
+#include "output/reports.h"
+#include "output/run_view.h"
 #include "tests/scenario/simulation/scenario.h"
 
 #include <regex>
@@ -21,6 +24,24 @@ std::vector<std::string> find_all(const std::string& text, const std::regex& pat
   for (std::sregex_iterator at(text.begin(), text.end(), pattern), end; at != end; ++at)
     found.push_back(at->str(1));
   return found;
+}
+
+std::string without_spaces(std::string text) {
+  std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+  return text;
+}
+
+std::string join_statements(const base::Json& document) {
+  std::string text;
+  for (const auto& statement : document["summary"].items())
+    text += statement["text"].text();
+  return text;
+}
+
+base::Json data_of_page(const std::string& html) {
+  const std::string tag = R"(id="data">)";
+  const auto begin = html.find(tag) + tag.size();
+  return *base::Json::parse(html.substr(begin, html.find("</script>", begin) - begin));
 }
 
 }  // namespace
@@ -59,12 +80,57 @@ void Scenario::check_outages() {
                      holds({"output", "could not see"})),
                     "the summary omits an offline stream");
   }
+  base::nanoseconds longest{};  // of any command, because a summary covers the whole run
+  for (const auto& [stream, from, until] : world().outages)
+    longest = std::max<base::nanoseconds>(longest, std::min(until, end) - from);
+  static const std::regex claims(
+      R"((?:streams\s\w+\s(?:been\s)?offline\sfor\sup\sto|no\sleader\sfor\sat\sleast)\s(\w+))");
+  for (const auto& claim : find_all(last_.output, claims))
+    CHECK_MESSAGE(*base::parse_duration(claim) <= longest + kLongOutage,
+                  "I40: the summary overstates an outage of ",
+                  base::format_duration(longest));
+
   CHECK_MESSAGE((!offline.empty() || !holds({"output", "and still are"})),
                 "I40: no stream is offline");
   for (const auto& stream : world().jetstream.streams)
     CHECK_MESSAGE((offline.contains(stream.name) || !is_named(stream.name)),
                   "I40: the summary calls a usable stream offline: ",
                   stream.name);
+}
+
+// The other checks read the terminal, so every other output must have its warnings.
+void Scenario::check_other_outputs() {
+  const auto last = std::find_if(events_.rbegin(), events_.rend(), [](const auto& event) {
+    return event.ending() && event.ending()->reason != run::Reason::superseded;
+  });
+  if (last == events_.rend() || !holds({"output", "report  "})) return;
+  const auto journal = std::ranges::find_if(
+      journals_, [&](const auto& one) { return one.first.parent_path().filename() == last->run; });
+  REQUIRE(journal != journals_.end());
+  const auto events = run::load_journal(journal->first);
+  if (!events) return;  // the scenario has damaged it
+
+  run::RunState state;
+  std::string chat;
+  for (const auto& event : *events) {
+    if (const auto posted = output::notification_of(event, state)) chat = (*posted)["text"].text();
+  }
+  const std::map<std::string, std::string> outputs = {
+      {"the terminal", last_.output},
+      {"the text report", output::text_report(*events)},
+      {"JSON", join_statements(output::events_to_json(*events))},
+      {"the page",
+       join_statements(
+           data_of_page(base::read_or_empty(journal->first.parent_path() / "report.html")))}};
+  for (const auto& statement : summarize(state).statements) {
+    if (statement.tone != run::Tone::warning) continue;
+    INFO(statement.text);
+    CHECK(chat.find(output::for_chat(statement.text)) != std::string::npos);
+    for (const auto& output : outputs)
+      CHECK_MESSAGE(
+          without_spaces(output.second).find(without_spaces(statement.text)) != std::string::npos,
+          output.first);
+  }
 }
 
 void Scenario::check_responses() {

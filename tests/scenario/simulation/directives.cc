@@ -216,8 +216,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.defers_snapshots = true;
   } else if (event == "rejects") {
     host.rejects_requests = true;
-  } else if (event == "is-unreachable") {
-    host.is_unreachable = true;
+  } else if (event == "is-unreachable" || event == "is-reachable") {
+    host.is_unreachable = event == "is-unreachable";
   } else if (event == "recovers") {
     host.rejects_requests = host.is_unreachable = host.is_isolated = false;
     host.stalled_until = {};

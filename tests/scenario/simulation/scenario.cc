@@ -326,6 +326,7 @@ void Scenario::check_end(const Words& command, int changes) {
     FAIL_CHECK(violation);
   check_reported_faults();
   check_outages();
+  check_other_outputs();
   check_responses();
   const bool only_reads = has_any(command, "check status runbook report runs explain --dry-run");
   if (only_reads || last_.exit_code == run::kUsageError) CHECK_MESSAGE(changes == 0, "I19");

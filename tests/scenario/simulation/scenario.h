@@ -53,6 +53,7 @@ class Scenario {
 
   // check_summary.cc
   void check_outages();
+  void check_other_outputs();
   void check_responses();
 
   // scenario.cc
