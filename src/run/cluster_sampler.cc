@@ -2,7 +2,7 @@
 #include "run/cluster_sampler.h"
 
 #include "base/text.h"
-#include "cluster/silent_routes.h"
+#include "cluster/link_watch.h"
 
 #include <algorithm>
 #include <chrono>
@@ -14,6 +14,7 @@ namespace {
 constexpr base::milliseconds kComparisonInterval{250};  // how often a gate polls
 constexpr base::milliseconds kMinSampleInterval{2000};
 constexpr base::milliseconds kSampleIntervalPerServer{100};
+constexpr std::size_t kMaxLinks = 3;  // per sample
 
 bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerStatuses& other) {
   return std::ranges::equal(one, other, [](const auto& left, const auto& right) {
@@ -30,15 +31,6 @@ std::string summarize_changes(std::vector<std::string> news) {
   return base::join(news, "\n");
 }
 
-std::vector<std::string> describe_broken_links(const cluster::Snapshot& now) {
-  constexpr std::size_t kMaxLinks = 3;
-  std::vector<std::string> links;
-  for (const auto& [sender, receiver] : cluster::find_silent_routes(now)) {
-    if (links.size() < kMaxLinks) links.push_back(receiver + " received nothing from " + sender);
-  }
-  return links;
-}
-
 }  // namespace
 
 ClusterSampler::ClusterSampler(Journal& journal,
@@ -50,15 +42,20 @@ ClusterSampler::ClusterSampler(Journal& journal,
           [&journal, &clock, &flows, latest = std::move(latest), take_gaps = std::move(take_gaps)](
               const std::stop_token& stop) {
             cluster::ServerStatuses written;
+            cluster::LinkWatch links;
+            std::vector<std::string> written_links;
             auto due = clock.now();
             while (clock.wait(kComparisonInterval, stop)) {
               const auto now = latest();
               auto servers = cluster::server_statuses(now);
               auto news = summarize_changes(flows.observe(now, clock.now()));
-              if (clock.now() < due && have_same_states(servers, written) && news.empty()) continue;
-              if (!journal.append_sample({servers, take_gaps(), describe_broken_links(now)},
-                                         std::move(news)))
+              auto broken = links.observe(now);
+              broken.resize(std::min(broken.size(), kMaxLinks));
+              if (clock.now() < due && have_same_states(servers, written) && news.empty() &&
+                  broken == written_links)
                 continue;
+              if (!journal.append_sample({servers, take_gaps(), broken}, std::move(news))) continue;
+              written_links = std::move(broken);
               due = clock.now() +
                     std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
               written = std::move(servers);

@@ -112,10 +112,13 @@ std::vector<std::string> describe_outages(const RunState& state) {
                                 in_whole_seconds(outages.longest_leaderless)));
   const auto link = std::ranges::max_element(
       state.broken_links, {}, [](const auto& one) { return one.second.longest; });
-  if (link != state.broken_links.end() && link->second.longest >= std::chrono::seconds(1))
-    lines.push_back(fmt::format("For at least {}, {}, which cut off clients and streams",
-                                in_whole_seconds(link->second.longest),
-                                link->first));
+  if (link != state.broken_links.end()) {
+    const auto longest = link->second.longest;
+    lines.push_back(fmt::format(
+        "For {}, {}, so messages and requests across that link may have failed",
+        longest < std::chrono::seconds(1) ? "a moment" : "at least " + in_whole_seconds(longest),
+        link->first));
+  }
   if (outages.unobserved > base::milliseconds())
     lines.push_back(
         fmt::format("natsctl could not see the cluster for {}; any outage in that time is unknown",

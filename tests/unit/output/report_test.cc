@@ -308,10 +308,12 @@ TEST_CASE("the summary names a link that was broken, with the time for which tha
                   {.time = events.front().time + std::chrono::seconds(second),
                    .data = run::ClusterSampled{.broken_links = std::move(links)}});
   };
+  sample(0, {});
+  CHECK(stated(events, run::Topic::outage).empty());
   sample(1, {"B received nothing from A"});
   sample(3, {});
   sample(10, {"B received nothing from A"});
-  CHECK(stated(events, run::Topic::outage).empty());
+  CHECK(has(stated(events, run::Topic::outage), "For a moment, B received nothing from A"));
   sample(22, {"B received nothing from A"});
   CHECK(has(stated(events, run::Topic::outage), "For at least 12s, B received nothing from A"));
 }
