@@ -31,6 +31,7 @@ namespace {
 using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxOrderedNodes = 9;
+constexpr std::size_t kMaxChanges = 10;
 constexpr std::size_t kMaxListed = 3;
 constexpr std::size_t kMaxHostChanges = 5;
 
@@ -82,8 +83,9 @@ std::string temporary_changes(const plan::Plan& plan,
     changes.push_back("a temporary node joins" + (host.empty() ? "" : " on " + host));
   }
   if (!names.empty()) {
-    changes.push_back(fmt::format(
-        "{} {} scaled to R3", base::first_few(names, 2), names.size() == 1 ? "is" : "are"));
+    changes.push_back(fmt::format("{} {} scaled to R3 to stay online",
+                                  base::first_few(names, 2),
+                                  names.size() == 1 ? "is" : "are"));
     const auto& copied = preview.forecast.replication;
     if (const auto bytes = copied.disk + copied.memory; bytes > 0)
       changes.back() += fmt::format(" ({} to copy)", base::format_bytes(bytes));
@@ -243,7 +245,8 @@ bool is_downgrade(const plan::Plan& plan, const cluster::Snapshot& now) {
 std::string name_clusters(const plan::Plan& plan) {
   auto names = plan.clusters();
   std::erase(names, "");
-  return base::first_few(names, kMaxListed);
+  if (names.size() <= kMaxListed) return base::join(names, ", ");
+  return fmt::format("{} with {} linked clusters", names.front(), names.size() - 1);
 }
 
 std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snapshot& now) {
@@ -409,12 +412,15 @@ std::string overview_of_replacement(const plan::Plan& plan,
          row("remain", base::first_few(remaining, kMaxOrderedNodes), terminal);
 }
 
+std::string config_changes_text(const Texts& changes, const Terminal& terminal) {
+  return rows("changes", changes, kMaxChanges, terminal);
+}
+
 std::string overview_of_reload(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,
                                const ReloadDetails& details,
                                const Terminal& terminal) {
-  constexpr std::size_t kMaxChanges = 10;
   const auto& steps = preview.steps;
   const auto view = cluster::observe(plan, now);
   auto facts = size_of_cluster(plan, view, now);
@@ -440,7 +446,7 @@ std::string overview_of_reload(const plan::Plan& plan,
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
-         rows("changes", details.changes, kMaxChanges, terminal) +
+         config_changes_text(details.changes, terminal) +
          row("files",
              followed(base::first_few(details.edited, kMaxListed),
                       " may have changed; previous values are known only for settings that the "

@@ -89,6 +89,8 @@ struct ReloadDetails {
   std::optional<run::RunRecord> predecessor = {};
 };
 
+std::string config_changes_text(const std::vector<std::string>& changes, const Terminal& terminal);
+
 std::string overview_of_reload(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,

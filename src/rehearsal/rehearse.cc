@@ -12,6 +12,7 @@
 #include "config/proposed_config.h"
 #include "findings/not_checked.h"
 #include "output/console.h"
+#include "output/overview.h"
 #include "output/reports.h"
 #include "playbook/reload.h"
 #include "playbook/render.h"
@@ -235,6 +236,9 @@ Verdict run_reload(const commands::Session& sandbox_session,
   session.plan = review.plan;
   auto new_run = make_run(session.plan, *playbook, review.preview, omissions);
   new_run.verified = "every sandbox server has loaded the new config";
+  new_run.changes = review.change_lines;
+  if (session.settings.output == output::Output::text && !run_options.is_quiet)
+    output::print(output::config_changes_text(review.change_lines, session.settings.terminal()));
   run_options.is_checked = true;
   return {.run = commands::execute_run(session, new_run, run_options)};
 }

@@ -96,7 +96,7 @@ expect finding disruptive-config-change imports_and_mappings
 TEST_CASE("the streams beyond the scaling budget are one risk, and --keep-online overrides it") {
   Tenants(110).play(R"(
 $ natsctl check plan.yaml
-expect output 'and 98 more are scaled to R3 (1.9 MiB to copy)'
+expect output 'and 98 more are scaled to R3 to stay online (1.9 MiB to copy)'
 expect output 'too much load'
 expect output 'Resolve 1 risk'
 $ natsctl check plan.yaml --accept stream-offline:S2?

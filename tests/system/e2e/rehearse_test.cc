@@ -280,6 +280,7 @@ TEST_SUITE("e2e: rehearse") {
     const auto reloaded = rehearse(change, {"--snapshot", snapshot});
     CHECK_MESSAGE(reloaded.exit_code == 0, reloaded.text);
     CHECK(reloaded.has("B/reload-config"));
+    CHECK(std::regex_search(reloaded.text, std::regex("changes +max_payload: ")));
     CHECK(std::regex_search(base::read_or_empty(testbed.path("result.xml")),
                             std::regex("<skipped [^>]*log_file")));
 
