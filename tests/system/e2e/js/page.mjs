@@ -1,7 +1,7 @@
 // page.mjs SCENARIO URL|FILE [ARGUMENT]: opens the page of a run, does what a person would do, and asserts what that person sees.
 // In every scenario the page must make no request to another server, and cause no error. ../web_test.cc runs the upgrades.
 import assert from "node:assert/strict";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import axe from "axe-core";
 import { LAPTOP, PHONE, launch } from "./browser.mjs";
@@ -102,13 +102,57 @@ const scenarios = {
     await isAccessible();
   },
 
-  // Every line that the terminal has printed, in the file `argument`, is on the page.
+  // Every line in the file `argument` is on the page, unless it begins with "!". Then it must not be.
   async summary() {
     await page.goto(url.href);
     const text = await page.locator("body").innerText();
-    for (const line of readFileSync(argument, "utf8").trim().split("\n")) assert(text.includes(line), line);
+    for (const line of readFileSync(argument, "utf8").trim().split("\n")) assert(line.startsWith("!") ? !text.includes(line.slice(1)) : text.includes(line), line);
     await shows(page.locator("header"), /Ended\s+\d+ \w+ \d{4}/);
-    await shows(section("Activity"), /\d\d:\d\d:\d\d\s+Restart of A began/);
+    await shows(section("Activity"), /\d\d:\d\d:\d\d\s+Restart of [ABD] began/);
+  },
+
+  // The page stays open while natsctl exits, and while the test resumes the run on the same port.
+  async resume() {
+    const confirmed = async () => Number((await section("Details").innerText()).match(/(\d+) messages confirmed/)[1]);
+    await page.goto(url.href);
+    await shows(page.locator("header"), /only while natsctl is running\. Afterwards, open \S+report\.html/);
+    await endTheHold();
+    await headline("is waiting for approval");
+    await page.getByRole("button", { name: "Pause" }).click();
+    await page.getByRole("alert").getByText("natsctl has exited").waitFor();
+    await shows(server("C"), /not removed by this run/);
+    writeFileSync(`${argument}.paused`, String(await confirmed()));
+
+    await headline("is on hold");
+    assert.equal(await page.getByRole("alert").count(), 0);
+    await endTheHold();
+    await headline("succeeded");
+    await shows(server("C"), /^C\s+removed/);
+    assert.doesNotMatch(await page.locator("body").innerText(), /still running/);
+    writeFileSync(`${argument}.total`, String(await confirmed()));
+  },
+
+  // The server that is restarting will fail its health gate.
+  async abort() {
+    await page.goto(url.href);
+    await endTheHold();
+    await page.getByText(/[AB] is restarting/).waitFor();
+    await page.getByRole("button", { name: "Abort…" }).click();
+    await page.locator("#really-abort").click();
+    await page.getByRole("alert").getByText("The abort requested by the web page").waitFor();
+    await section("What to do next").getByText(/The abort requested by the web page .* was not carried out/).waitFor();
+    assert.equal(await page.getByRole("dialog").count(), 0);
+  },
+
+  // The test continues the suspended rollback when the file `argument` is gone.
+  async rollback() {
+    await page.goto(url.href);
+    await headline("is being rolled back");
+    await shows(page.locator("header"), /1 of 2 servers rolled back[^]*2\.10\.29 → 2\.10\.27 \(rollback\)/);
+    rmSync(argument);
+    await headline("was rolled back");
+    for (const name of ["A", "B"]) await shows(server(name), /rolled back\s+2\.10\.27/);
+    await shows(page.locator("header"), /2\.10\.29 → 2\.10\.27 \(rollback\)/);
   },
 
   // The first tab stops receiving events, while a second one approves.
