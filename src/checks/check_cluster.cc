@@ -6,6 +6,7 @@
 #include "checks/stream_plan.h"
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
+#include "cluster/healthz_assets.h"
 #include "cluster/io/inspect_server.h"
 #include "cluster/orphaned_consumers.h"
 #include "cluster/restart_risks.h"
@@ -250,7 +251,7 @@ void add_health_problem(findings::Findings& found,
   if (sample.healthz->ok())
     return found.push_back(to_finding(kServerUnhealthy, result, "Run the check again."));
 
-  const auto assets = gates::find_unhealthy_assets(*sample.healthz);
+  const auto assets = cluster::find_unhealthy_assets(*sample.healthz);
   const auto orphans = cluster::find_orphaned_consumers(now, sample);
   if (assets.empty()) found.push_back(report_diagnosis(input, cluster::diagnose(now, result.node)));
   for (const auto& asset : assets) {

@@ -220,15 +220,16 @@ Diagnosis diagnose_split(const std::string& domain,
       "them again, and restore their streams."};
 }
 
-// A peer's ID is a hash of its server_name. Verified with 2.12.15.
+// A peer's ID is a hash of its server_name, so three renamed servers leave six peers, and need a fourth
+// vote. Verified with 2.10.27 and 2.12.15.
 std::string remedy_for_lost_quorum(const MetaGroup& group, bool has_unavailable) {
   if (group.available >= group.size) return "Check the server logs for failed elections.";
   if (has_unavailable)
     return fmt::format("It needs {} of its {} servers.", group.size / 2 + 1, group.size);
   return fmt::format(
-      "It needs {} of its {} peers, so waiting does not help. A renamed server counts as a new "
-      "peer: "
-      "restore each old server_name, and restart that server. Start any server that is missing.",
+      "It needs {} of its {} peers, so waiting does not help. Start any server that is missing. A "
+      "renamed server counts as a new peer: restore each old server_name, and restart that server. "
+      "If that is not enough, add a server with an empty store under a name that you gave up.",
       group.size / 2 + 1,
       group.size);
 }

@@ -5,10 +5,13 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
+#include "cluster/healthz_assets.h"
 #include "cluster/offline_peers.h"
 #include "cluster/orphaned_consumers.h"
+#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
+#include "findings/acceptances.h"
 
 #include <algorithm>
 #include <array>
@@ -203,6 +206,23 @@ bool has_reload_stopped_streams(const Sample& sample) {
          (reports(sample, "stream not found") || reports(sample, "stream node missing"));
 }
 
+// The streams have no leader until most servers have restarted, which the gates must tolerate (I39).
+RemedyCommand restart_despite_stopped_streams(const Snapshot& now) {
+  constexpr std::size_t kMaxNamedStreams = 10;
+  std::set<std::string> risks;
+  for (const auto& [node, sample] : now.nodes) {
+    if (!sample.varz || !has_reload_stopped_streams(sample)) continue;
+    for (const auto& asset : find_unhealthy_assets(*sample.healthz))
+      risks.insert(findings::entry_for(kStreamUnhealthy.at(asset, {})));
+  }
+  RemedyCommand command{"To restart the servers once fixed", {"restart"}};
+  if (risks.empty()) return command;
+  command.arguments.emplace_back("--accept");
+  command.arguments.push_back(
+      findings::value_that_accepts({risks.begin(), risks.end()}, kMaxNamedStreams));
+  return command;
+}
+
 Diagnosis diagnose_responding(const Sample& sample,
                               const Snapshot& now,
                               const Inspection& inspection) {
@@ -241,7 +261,7 @@ Diagnosis diagnose_responding(const Sample& sample,
             node + " is not running one of its streams: " + health.error,
             "If this persists, make sure that the config enables JetStream for the account, and "
             "restart the servers.",
-            RemedyCommand{"To restart the servers once fixed", {"restart"}}};
+            restart_despite_stopped_streams(now)};
   if (is_catching_up(health) && find_orphaned_consumers(now, sample).empty())
     return {node,
             Health::catching_up,

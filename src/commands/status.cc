@@ -174,8 +174,7 @@ Problems list_problems(const Session& session,
                         cluster::Health::removed,
                         "A config has a route to " + server.name + ", where no server runs",
                         "The JetStream meta group is complete without it. If that server was "
-                        "replaced or removed, remove the route "
-                        "from the configs, and reload them.",
+                        "replaced or removed, remove the route from the configs, and reload them.",
                         cluster::reload_command()});
   }
   return problems;

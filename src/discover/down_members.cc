@@ -101,6 +101,21 @@ std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& se
   return unused;
 }
 
+bool is_removed_from_configs(const plan::Address& route,
+                             const std::vector<DiscoveredServer>& servers) {
+  return std::ranges::all_of(servers, [&](const DiscoveredServer& server) {
+    const auto loaded = configured_routes({server});
+    if (!base::contains(loaded, route)) return true;
+    if (!server.server_config) return false;
+    std::vector<plan::Address> on_disk;
+    for (const auto& url : server.server_config->routes())
+      on_disk.push_back({url.host, url.port});
+    // Without any route in common, natsctl may read the config differently from the server.
+    return !base::contains(on_disk, route) &&
+           std::ranges::find_first_of(on_disk, loaded) != on_disk.end();
+  });
+}
+
 bool may_be_recovering(const nats::Varz& varz) {
   return varz.jetstream["config"].is_object() && varz.routes.value_or(0) == 0 &&
          varz.total_connections.value_or(0) == 0;

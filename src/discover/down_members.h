@@ -19,6 +19,11 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
 // known host are omitted.
 std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& servers);
 
+// Returns whether the route is gone from the config file of each server that has loaded it, so that
+// only a reload is missing.
+bool is_removed_from_configs(const plan::Address& route,
+                             const std::vector<DiscoveredServer>& servers);
+
 // Returns whether the server has JetStream, but neither routes nor any client so far, as is the case
 // while it recovers its store.
 bool may_be_recovering(const nats::Varz& varz);

@@ -669,9 +669,13 @@ class ClusterSearch {
     auto places = search_.hosts;
     for (const auto& candidate : down_)
       places.push_back(candidate.name);
-    return {
-        ErrorCode::not_found,
-        (places.empty() ? "" : base::join(places, ", ") + ": ") + "no running NATS server found"};
+    auto what =
+        (places.empty() ? "" : base::join(places, ", ") + ": ") + "no running NATS server found";
+    for (const auto& candidate : down_) {
+      if (const auto crash = describe_last_crash(candidate.installation); !crash.empty())
+        what += "\n  " + candidate.name + " " + crash;
+    }
+    return {ErrorCode::not_found, what};
   }
 
   bool has_member_on(const std::string& host) {
@@ -779,6 +783,8 @@ class ClusterSearch {
     // A StatefulSet names all its members, and a peer that was not found may be at any route.
     if (search_.stateful_set.empty() && peers.empty()) {
       auto unused = unused_routes(servers());
+      std::erase_if(unused,
+                    [&](const auto& route) { return is_removed_from_configs(route, servers()); });
       if (unused.size() <= known_count()) unused.clear();  // each can take two timeouts
       auto routes = missing_at_addresses(std::move(unused));
       for (auto& route : routes)

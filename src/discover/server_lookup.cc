@@ -98,6 +98,12 @@ Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
   return sample_server(client);
 }
 
+std::string describe_last_crash(const platform::Installation& installation) {
+  const auto exit = platform::make_executor({.executor = installation.executor})->find_exit({});
+  if (!exit || exit->cause != platform::ExitCause::crash) return {};
+  return describe(*exit) + (exit->log.empty() ? "" : ": " + exit->log);
+}
+
 Result<config::ServerConfig> read_config(const platform::Installation& installation,
                                          const plan::Address& listens) {
   auto line = config::read_command_line(installation.command, installation.working_directory);

@@ -23,6 +23,10 @@ base::Result<DiscoveredServer> query_monitoring(plan::Node node, const Access& a
 base::Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
                                                     const std::string& name);
 
+// Returns a predicate such as "crashed (exit code 1): LOG LINE", or an empty string if the server's
+// last exit was no crash or is unknown.
+std::string describe_last_crash(const platform::Installation& installation);
+
 // Reads the config file given on a server's command line and applies the command-line overrides.
 // The `listens` argument can be any address that the server listens on.
 base::Result<config::ServerConfig> read_config(const platform::Installation& installation,

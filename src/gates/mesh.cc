@@ -2,6 +2,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/diagnosis.h"
+#include "cluster/healthz_assets.h"
 #include "cluster/restart_risks.h"
 #include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
@@ -69,7 +70,7 @@ void check_routes(ConditionResults& results,
 bool is_transient_error(const nats::Healthz& health, const cluster::Sample& sample) {
   return cluster::cause_of(health) == cluster::HealthzCause::not_current &&
          ((sample.previous_poll && sample.previous_poll->healthy) ||
-          are_forming(find_unhealthy_assets(health), sample));
+          are_forming(cluster::find_unhealthy_assets(health), sample));
 }
 
 // Returns whether a missing meta leader can be explained by other servers being down.
@@ -122,7 +123,7 @@ void check_health(ConditionResults& results,
     return results.met(node.name, "healthz ok, apart from a transient error: " + health.error);
 
   const auto actual = "healthz " + health.status + ": " + health.error;
-  const auto assets = find_unhealthy_assets(health);
+  const auto assets = cluster::find_unhealthy_assets(health);
   const bool may_wait = cluster::is_catching_up(health) || lacks_other_servers(context, health);
   if (catch_up_policy == CatchUpPolicy::accept && may_wait) return results.met(node.name, actual);
 

@@ -2,6 +2,7 @@
 #include "gates/unhealthy_assets.h"
 
 #include "base/text.h"
+#include "cluster/healthz_assets.h"
 #include "cluster/raft_groups.h"
 #include "cluster/restart_risks.h"
 
@@ -23,49 +24,6 @@ const findings::Kind kAccountUnhealthy(
                     "were unhealthy before the run. Any other failure still stops the run.",
      .source = "https://github.com/nats-io/nats-server/issues/8084"});
 
-namespace {
-
-// Returns the path of the asset in a /healthz `errors` entry; empty for a server-wide error.
-std::string asset_path_of_entry(const base::Json& error) {
-  std::vector<std::string> words;
-  for (const auto* key : {"account", "stream", "consumer"}) {
-    if (!error[key].text().empty()) words.push_back(error[key].text());
-  }
-  return base::join(words, "/");
-}
-
-// Parses the asset path from the error text of a /healthz response without details. Source:
-// nats-server server/monitor.go, healthz:
-//   JetStream consumer 'APP > ORDERS > DUR' is not current
-//   JetStream can not lookup account "APP": account expired
-std::string parse_asset_path(const std::string& error) {
-  const auto begin = error.find_first_of("'\"");
-  if (!error.starts_with("JetStream") || begin == std::string::npos) return {};
-  const auto end = error.find(error[begin], begin + 1);
-  const auto noun = error.substr(0, begin);
-  const bool is_asset =
-      noun.ends_with("account ") || noun.ends_with("stream ") || noun.ends_with("consumer ");
-  if (!is_asset || end == std::string::npos) return {};
-  std::vector<std::string> words;
-  for (const auto& word : base::split(error.substr(begin + 1, end - begin - 1), '>'))
-    words.emplace_back(base::trim(word));
-  return base::join(words, "/");
-}
-
-}  // namespace
-
-std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health) {
-  std::vector<std::string> assets;
-  if (health.errors) {
-    for (const auto& error : health.errors->items())
-      assets.push_back(asset_path_of_entry(error));
-  } else {
-    assets.push_back(parse_asset_path(health.error));
-  }
-  if (std::ranges::any_of(assets, &std::string::empty)) return {};
-  return assets;
-}
-
 std::string name_of_account(const std::string& account, const cluster::Snapshot& now) {
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.jetstream) continue;
@@ -77,19 +35,19 @@ std::string name_of_account(const std::string& account, const cluster::Snapshot&
 }
 
 bool serves_clients(const nats::Healthz& health) {
-  return health.ok() || !find_unhealthy_assets(health).empty();
+  return health.ok() || !cluster::find_unhealthy_assets(health).empty();
 }
 
 nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances& accepted) {
   const auto is_accepted = [&](const std::string& asset) {
     return accepted.covers(cluster::kStreamUnhealthy.id, asset);
   };
-  const auto assets = find_unhealthy_assets(health);
+  const auto assets = cluster::find_unhealthy_assets(health);
   if (std::ranges::none_of(assets, is_accepted)) return health;
   if (std::ranges::all_of(assets, is_accepted)) return {.status = "ok"};
   auto others = base::Json::array();
   for (const auto& error : health.errors->items()) {
-    if (!is_accepted(asset_path_of_entry(error))) others.push(error);
+    if (!is_accepted(cluster::asset_path_of_entry(error))) others.push(error);
   }
   health.error = others.items().front()["error"].text();
   health.errors = std::move(others);
@@ -138,7 +96,7 @@ bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& 
   // /jsz is polled less often. An asset missing from it is new, unless it was already unhealthy at
   // that poll.
   const auto& earlier = sample.jetstream->healthz;
-  auto missed = earlier ? find_unhealthy_assets(*earlier) : std::vector<std::string>();
+  auto missed = earlier ? cluster::find_unhealthy_assets(*earlier) : std::vector<std::string>();
   std::ranges::sort(missed);
   return std::ranges::all_of(assets, [&](const std::string& asset) {
     if (const auto at = is_forming.find(asset); at != is_forming.end()) return at->second;

@@ -19,11 +19,6 @@ extern const findings::Kind kAccountUnhealthy;
 // lists it.
 std::string name_of_account(const std::string& account, const cluster::Snapshot& now);
 
-// Returns the accounts, streams and consumers that make /healthz fail, e.g. "APP", "APP/ORDERS" or
-// "APP/ORDERS/DUR". Returns an empty list if any error concerns the server as a whole. nats-server
-// 2.9 reports only the first error.
-std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health);
-
 // Returns whether the server is healthy, ignoring errors about individual accounts, streams or
 // consumers.
 bool serves_clients(const nats::Healthz& health);

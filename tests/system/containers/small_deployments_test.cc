@@ -156,6 +156,26 @@ TEST_SUITE("rehearsal: small deployments in containers") {
     CHECK(project.address_of("a") != before);  // precondition of the test
   }
 
+  TEST_CASE("if all containers crash at their start, the error gives the cause") {
+    PlainProject project;
+    for (const std::string service : {"a", "b"}) {
+      const auto name = "/containers/plain-" + service + "-1";
+      project.natsctl.dir().file(service + ".conf", "max_paylod: 1MB\n");
+      project.engine.post(name + "/update",
+                          Json::object({{"RestartPolicy", Json::object({{"Name", "always"}})}}));
+      project.engine.post(name + "/restart");
+    }
+    std::string text;
+    CAPTURE(text);
+    support::eventually("status names the crash", [&] {
+      const std::string socket = project.engine.socket();
+      const auto status =
+          project.natsctl.run({"status", "--container", "plain-a-1,plain-b-1", "--socket", socket});
+      text = status.text;
+      return status.has("plain-a-1 crashed (exit code 1)") && status.has("max_paylod");
+    });
+  }
+
   TEST_CASE(
       "containers on the host's network with one address and a relative config are upgraded") {
     containers::EngineLab engine("docker");

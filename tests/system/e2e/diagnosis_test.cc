@@ -2,6 +2,7 @@
 
 // Shows each diagnosis once on real servers through `natsctl status`, and applies its remedy.
 #include "base/text.h"
+#include "net/listeners.h"
 #include "tests/skip.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
@@ -39,6 +40,15 @@ e2e::CommandOutput wait_for_state(const e2e::Testbed& testbed, const std::string
   REQUIRE_NOTHROW(support::eventually("D is " + state, is_shown));
   if (state != "healthy") CHECK(status.exit_code == 3);
   return status;
+}
+
+void wait_for_problem(const e2e::Testbed& testbed, const std::string& cause) {
+  support::eventually(
+      "status says: " + cause,
+      [&] {
+        return testbed.natsctl({"status", testbed.plan()}).has(cause);
+      },
+      std::chrono::seconds(60));
 }
 
 void apply_remedy(const e2e::Testbed& testbed, std::vector<std::string> command) {
@@ -137,6 +147,46 @@ TEST_SUITE("diagnosis") {
 
     testbed.file("D.conf", testbed.config_of("D"));
     apply_remedy(testbed, {"restart", "--only", "D"});
+  }
+
+  TEST_CASE("a missing route is restored by the reload that status prints") {
+    auto options = diagnosed_cluster(false);
+    options.members = {"A", "D"};
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    for (const auto& node : options.members) {
+      edit_config(testbed, node, "//127.0.0.1", "//127.0.0.2");
+      ::kill(testbed.pid_of(node), SIGHUP);
+    }
+    wait_for_problem(testbed, "To reload once fixed");
+
+    for (const auto& node : options.members)
+      testbed.file(node + ".conf", testbed.config_of(node));
+    apply_remedy(testbed, {"reload"});
+    CHECK(testbed.natsctl({"status", testbed.plan()}).exit_code == 0);
+  }
+
+  TEST_CASE("a missing gateway is reported until its credentials are right") {
+    auto options = diagnosed_cluster(false);
+    options.clusters = {{"A", "east"}, {"B", "east"}, {"D", "west"}};
+    options.users = e2e::two_accounts();
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto restart_d_with = [&](const std::string& settings) {
+      const auto pid = net::listener_on({"127.0.0.1", testbed.client_port("D")});
+      REQUIRE(pid);
+      ::kill(*pid, SIGKILL);
+      wait_for_state(testbed, "down");
+      edit_config(testbed, "D", "gateway { ", "gateway { " + settings);
+      testbed.manual_start("D", options.from.binary);
+    };
+    restart_d_with("authorization { user: a, password: b }, ");
+    wait_for_problem(testbed, "no gateway connection to cluster west. Check");
+
+    restart_d_with("");
+    support::eventually("the clusters are healthy", [&] {
+      return testbed.natsctl({"status", testbed.plan()}).exit_code == 0;
+    });
   }
 
   TEST_CASE("a server whose disk was full has JetStream off, and is restarted first and once") {

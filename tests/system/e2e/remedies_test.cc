@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Creates problems of a whole cluster on real servers, follows the advice of `natsctl status`, and
+// Creates each problem of a whole cluster on real servers, follows the advice of `natsctl status`, and
 // expects a healthy cluster with its data. diagnosis_test.cc does the same for single servers.
+#include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "net/listeners.h"
@@ -40,8 +41,16 @@ class ManualCluster {
 
   // Starts servers that have routes only to each other.
   void start_group(const std::vector<std::string>& names, const std::string& more = {}) const {
-    std::string routes;
+    configure(names, names, more);
     for (const auto& name : names)
+      start(name);
+  }
+
+  void configure(const std::vector<std::string>& names,
+                 const std::vector<std::string>& peers,
+                 const std::string& more = {}) const {
+    std::string routes;
+    for (const auto& name : peers)
       routes += route_to(name);
     for (const auto& name : names) {
       testbed.file(name + ".conf",
@@ -56,7 +65,6 @@ class ManualCluster {
                                more,
                                testbed.route_port(name),
                                routes));
-      start(name);
     }
   }
 
@@ -89,9 +97,27 @@ class ManualCluster {
 
   std::string url() const { return fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A")); }
 
-  e2e::JetStreamClient client(const std::string& name = "A") const {
-    const auto url = fmt::format("nats://127.0.0.1:{}", testbed.client_port(name));
+  e2e::JetStreamClient client(const std::string& name = "A", const std::string& login = {}) const {
+    const auto url = fmt::format("nats://{}127.0.0.1:{}", login, testbed.client_port(name));
     return e2e::JetStreamClient({url});
+  }
+
+  // Needs kSystemAccount.
+  void remove_peer(const std::string& name) const {
+    auto system = client("A", "sys:sesame@");
+    support::eventually(name + " is removed", [&] {
+      return system.api("SERVER.REMOVE", base::Json::object({{"peer", name}}))["success"].boolean();
+    });
+  }
+
+  // Follows the advice for a server that has left the meta group and has stopped.
+  void remove_routes_to(const std::string& gone) const {
+    const auto status = wait_for("remove the route");
+    CHECK(status.find("Start") == std::string::npos);
+    CHECK(status.find("offline") == std::string::npos);
+    for (const auto& name : names_)
+      edit(name, route_to(gone), "");
+    natsctl({"reload"});
   }
 
   // Returns the output of `natsctl status` once it has this text, on one line.
@@ -123,6 +149,12 @@ class ManualCluster {
                         [&] { return orders.state("ORDERS")["messages"].integer() > 0; });
   }
 
+  void natsctl(std::vector<std::string> words) const {
+    words.insert(words.end(), {"--yes", url()});
+    const auto result = testbed.natsctl(words);
+    REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+  }
+
   const e2e::Testbed testbed;  // for its directory, its ports and its natsctl
 
  private:
@@ -135,10 +167,59 @@ class ManualCluster {
 };
 
 const std::vector<std::string> kThreeServers = {"A", "B", "D"};
+const std::vector<std::string> kFourServers = {"A", "B", "D", "E"};
+constexpr const char* kSystemAccount =
+    "accounts { SYS { users: [{ user: sys, password: sesame }] } }\nsystem_account: SYS";
+
+std::string account_with(const std::string& settings) {
+  return "no_auth_user: app\naccounts { APP { users: [{ user: app, password: a }], " + settings +
+         " } }";
+}
+
+void recreate_consumer(e2e::JetStreamClient& client, const std::string& stream) {
+  support::eventually("the consumer is deleted", [&] {
+    client.api("CONSUMER.DELETE." + stream + ".W");
+    return client.api("CONSUMER.INFO." + stream + ".W")["error"]["code"].integer() == 404;
+  });
+  client.make_consumer(stream, "W");
+}
 
 }  // namespace
 
 TEST_SUITE("remedies") {
+  TEST_CASE("slow: renamed servers lose the meta quorum, and regain it with their old names") {
+    const ManualCluster cluster(kFourServers);
+    cluster.start_group(kThreeServers);
+    cluster.store_orders();
+    const auto rename =
+        [&](const std::string& name, const std::string& from, const std::string& to) {
+          cluster.stop(name);
+          cluster.edit(name, "server_name: " + from, "server_name: " + to);
+          cluster.start(name);
+        };
+    for (const std::string name : {"D", "B"}) {
+      rename(name, name, "new-" + name);
+      cluster.wait_for(name == "D" ? "(4 peers)" : "(5 peers)");
+    }
+    rename("A", "A", "new-A");
+    CHECK(cluster.wait_for("restore each old server_name", 90s).find("Wait") == std::string::npos);
+
+    for (const auto& name : kThreeServers)
+      rename(name, "new-" + name, name);
+    cluster.configure({"E"}, kThreeServers);
+    cluster.edit("E", "server_name: E", "server_name: new-D");
+    cluster.start("E");
+    cluster.wait_for("natsctl repair --remove-peer");
+    const auto status = cluster.testbed.natsctl({"status", cluster.url(), "--output", "json"});
+    const auto json = base::Json::parse(status.text.substr(status.text.find('{')));
+    REQUIRE_MESSAGE(json, status.text);
+    std::vector<std::string> gone;
+    for (const auto& problem : (*json)["problems"].items())
+      gone.push_back(problem["name"].text());
+    cluster.natsctl({"repair", "--remove-peer", base::join(gone, ",")});
+    cluster.expect_healthy_with_orders();
+  }
+
   TEST_CASE("slow: two meta leaders become one when the added servers start with empty stores") {
     ManualCluster cluster({"A", "B", "D", "E", "F", "G"}, support::Release::real("2.9"));
     const std::vector<std::string> added = {"E", "F", "G"};
@@ -189,6 +270,130 @@ TEST_SUITE("remedies") {
     cluster.expect_healthy_with_orders();
   }
 
+  TEST_CASE("slow: the route to a replaced server is to be removed, and reload accepts that") {
+    const ManualCluster cluster(kFourServers);
+    cluster.start_group(kFourServers);
+    cluster.store_orders();
+    cluster.natsctl({"replace", "D", "--with", "E"});
+    cluster.remove_routes_to("D");
+    cluster.expect_healthy_with_orders();
+  }
+
+  TEST_CASE("slow: a server that was removed on purpose is shut down") {
+    const ManualCluster cluster(kFourServers);
+    cluster.start_group(kFourServers, kSystemAccount);
+    cluster.store_orders();
+    cluster.remove_peer("E");
+    cluster.wait_for("E was removed from the JetStream meta group");
+    cluster.stop("E");
+    cluster.remove_routes_to("E");
+    cluster.expect_healthy_with_orders();
+  }
+
+  TEST_CASE("slow: a server that was removed by mistake joins again after five minutes") {
+    const ManualCluster cluster(kFourServers);
+    cluster.start_group(kFourServers, kSystemAccount);
+    cluster.store_orders();
+    cluster.remove_peer("E");
+    const auto removed = std::chrono::steady_clock::now();
+    cluster.wait_for("restart it five minutes or more after the removal");
+    support::eventually(
+        "the meta leader has forgotten the removal",
+        [&] { return std::chrono::steady_clock::now() - removed > 5min; },
+        6min);
+    cluster.stop("E");
+    cluster.start("E");
+    cluster.expect_healthy_with_orders();
+    CHECK(cluster.wait_for("").find("(4 peers)") != std::string::npos);
+  }
+
+  TEST_CASE("the meta group regains its quorum when the servers that are down are started") {
+    const ManualCluster cluster(kThreeServers);
+    cluster.start_group(kThreeServers);
+    cluster.store_orders();
+    cluster.stop("B");
+    cluster.stop("D");
+    cluster.wait_for("It needs 2 of its 3 peers, so waiting does not help. Start any server");
+    cluster.start("B");
+    cluster.start("D");
+    cluster.expect_healthy_with_orders();
+  }
+
+  TEST_CASE("a consumer that is ahead of its stream delivers again once it is created again") {
+    const ManualCluster cluster(kThreeServers);
+    cluster.start_group(kThreeServers);
+    cluster.store_orders();
+    auto client = cluster.client();
+    client.make_stream("LOGS", 1);
+    client.make_consumer("LOGS", "W");
+    const auto host = client.leader("LOGS");
+    const auto messages = cluster.store_of(host) / "jetstream/$G/streams/LOGS/msgs";
+    const auto synced = cluster.testbed.path("synced");
+    client.publish_many("LOGS.line", 2, 10);
+    cluster.stop(host);
+    std::filesystem::copy(messages, synced);
+    cluster.start(host);
+    cluster.wait_until_healthy();
+    support::eventually("a message is stored", [&] { return client.publish("LOGS.line"); });
+    client.work("LOGS", "W", 3, 3);
+    support::eventually("the acks have arrived", [&] {
+      return client.api("CONSUMER.INFO.LOGS.W")["ack_floor"]["stream_seq"].integer() >= 3;
+    });
+    // A power failure loses the messages that were not synced, but not the state of the consumer.
+    cluster.stop(host);
+    std::filesystem::remove_all(messages);
+    std::filesystem::rename(synced, messages);
+    cluster.start(host);
+    cluster.wait_for("but its stream ends at 2. It ignores new messages");
+
+    recreate_consumer(client, "LOGS");
+    cluster.expect_healthy_with_orders();
+    CHECK(client.api("CONSUMER.INFO.LOGS.W")["num_pending"].integer() == 2);
+  }
+
+  TEST_CASE("slow: a consumer without a leader delivers again once it is created again") {
+    const ManualCluster cluster(kThreeServers);
+    cluster.start_group(kThreeServers);
+    cluster.store_orders();
+    auto client = cluster.client();
+    client.make_consumer("ORDERS", "W");
+    // Two of the three replicas cannot open their Raft logs any more.
+    for (const std::string name : {"B", "D"}) {
+      cluster.stop(name);
+      const std::filesystem::directory_iterator listed(cluster.store_of(name) /
+                                                       "jetstream/$SYS/_js_");
+      for (const auto& group : std::vector<std::filesystem::path>(begin(listed), end(listed))) {
+        if (!group.filename().string().starts_with("C-")) continue;
+        std::filesystem::remove_all(group);
+        REQUIRE(base::write_file(group, ""));
+      }
+      cluster.start(name);
+    }
+    cluster.wait_for("Consumer $G/ORDERS/W has no leader");
+
+    recreate_consumer(client, "ORDERS");
+    cluster.expect_healthy_with_orders();
+    CHECK(client.api("CONSUMER.INFO.ORDERS.W")["num_pending"].integer() > 0);
+  }
+
+  TEST_CASE("slow: streams that a reload has stopped run again after the printed restart") {
+    const ManualCluster cluster(kThreeServers, support::Release::real("newest"));
+    cluster.start_group(kThreeServers, account_with("jetstream: enabled"));
+    cluster.store_orders();
+    for (const auto& [from, to] : {std::pair("enabled", "disabled"), {"disabled", "enabled"}}) {
+      for (const auto& name : kThreeServers) {
+        const auto loaded = [&] { return cluster.testbed.varz(name)["config_load_time"].text(); };
+        const auto before = loaded();
+        cluster.edit(name, from, to);
+        cluster.signal(name, SIGHUP);
+        support::eventually(name + " has reloaded", [&] { return loaded() != before; });
+      }
+    }
+    cluster.wait_for("natsctl restart --accept stream-unhealthy:APP/ORDERS http");
+    cluster.natsctl({"restart", "--accept", "stream-unhealthy:APP/ORDERS"});
+    cluster.expect_healthy_with_orders();
+  }
+
   TEST_CASE("a route that carries nothing is reported until the firewall lets it through") {
     support::in_own_network([] {
       const auto firewall = [](const std::string& arguments) {
@@ -207,6 +412,27 @@ TEST_SUITE("remedies") {
       REQUIRE(firewall("-F INPUT"));
       cluster.expect_healthy_with_orders();
     });
+  }
+
+  TEST_CASE("a full account accepts messages again once its limit is raised") {
+    const ManualCluster cluster(kThreeServers);
+    cluster.start_group(kThreeServers, account_with("jetstream { max_file: 3MB }"));
+    cluster.store_orders();
+    auto client = cluster.client();
+    client.publish_many("ORDERS.new", 50, 18'000);
+    support::eventually("the account is full", [&] {
+      for (int i = 0; i < 500; ++i) {
+        if (!client.publish("ORDERS.new")) return true;
+      }
+      return false;
+    });
+    cluster.wait_for("Raise the limit");
+
+    for (const auto& name : kThreeServers)
+      cluster.edit(name, "max_file: 3MB", "max_file: 30MB");
+    cluster.natsctl({"reload"});
+    cluster.expect_healthy_with_orders();
+    CHECK(cluster.client().publish("ORDERS.new"));
   }
 
   TEST_CASE("servers are unobserved, and not at fault, until natsctl's login works again") {

@@ -6,6 +6,7 @@
 #include "discover/down_members.h"
 #include "discover/membership.h"
 #include "discover/server_address.h"
+#include "nats/config_parser.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "tests/support/server_config.h"
@@ -376,6 +377,26 @@ TEST_SUITE("discover: discover") {
     servers[2].routez.reset();
     servers[0].varz.cluster.urls = {"h1:6224"};  // a member that has lost its routes
     CHECK_FALSE(discover::is_unrelated(servers[2], servers));
+  }
+
+  TEST_CASE("a route is obsolete only once it is gone from every config that had it") {
+    std::vector servers = {server("a", 0), server("b", 0)};
+    const auto is_obsolete_with = [&](const std::string& routes_of_b) {
+      const auto config = [](const std::string& routes) {
+        return config::ServerConfig(
+            *nats::parse_config("cluster { routes: [" + routes + "] }", "nats.conf"));
+      };
+      for (auto& one : servers)
+        one.varz.cluster.urls = {"a:6222", "b:6222", "c:6222"};
+      servers[0].server_config = config("nats://a:6222, nats://b:6222");
+      servers[1].server_config = config(routes_of_b);
+      return discover::is_removed_from_configs({"c", 6222}, servers);
+    };
+    CHECK_FALSE(is_obsolete_with("nats://a:6222, nats://c:6222"));
+    CHECK_FALSE(is_obsolete_with(""));
+    CHECK(is_obsolete_with("nats://a:6222, nats://d:6222"));
+    servers[1].server_config.reset();
+    CHECK_FALSE(discover::is_removed_from_configs({"c", 6222}, servers));
   }
 
   TEST_CASE("a route or a JetStream peer without a server reveals a member that is down") {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/unhealthy_assets.h"
 
+#include "cluster/healthz_assets.h"
 #include "gates/conditions.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
@@ -43,7 +44,7 @@ gates::ConditionResult with_expired_trial(const std::string& condition,
 TEST_SUITE("gates: unhealthy assets") {
   TEST_CASE("an error without details names its account, stream or consumer") {
     const auto assets_in = [](const std::string& error) {
-      return gates::find_unhealthy_assets({.status = "unavailable", .error = error});
+      return cluster::find_unhealthy_assets({.status = "unavailable", .error = error});
     };
     CHECK(assets_in(R"(JetStream can not lookup account "A": account expired)") == AssetNames{"A"});
     CHECK(assets_in("JetStream account 'A' could not be resolved") == AssetNames{"A"});
