@@ -38,6 +38,12 @@ constexpr std::size_t kMaxStalledRounds = 8;
 // How many more clients may reconnect to the same server than move to another one.
 constexpr int kMaxReturnedClients = 2;
 
+// Returns whether the operator has asked for the rebalance itself, rather than for a change.
+bool is_rebalance_requested(const Context& context) {
+  return !context.steps ||
+         std::ranges::count(context.steps->list, playbook::kVerify, &playbook::Step::action) == 0;
+}
+
 // Balances one cluster. This is optional, so it stops at the first sign of disruption.
 class Rebalance {
  public:
@@ -47,6 +53,7 @@ class Rebalance {
   // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
   Result<void> run() {
     auto load = TRY(count_on_members());
+    if (!clients::is_worth_balancing(load) && !is_rebalance_requested(context_)) return {};
     auto previous = load;
     const auto max_stalled = std::clamp(load.size(), kMinStalledRounds, kMaxStalledRounds);
     std::size_t stalled = 0;
@@ -197,10 +204,8 @@ Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
 }
 
 Result<void> rebalance_all_clusters(Context& context) {
-  const bool is_requested =
-      !context.steps ||
-      std::ranges::count(context.steps->list, playbook::kVerify, &playbook::Step::action) == 0;
-  if (!is_requested && is_behind_service(context, context.plan.nodes.front())) return {};
+  if (!is_rebalance_requested(context) && is_behind_service(context, context.plan.nodes.front()))
+    return {};
   for (const auto& cluster : context.plan.clusters()) {
     if (context.plan.nodes_of_cluster(cluster).size() > 1 || context.plan.clusters().size() == 1)
       TRY(rebalance_cluster(context, cluster));

@@ -69,6 +69,14 @@ Load excess(const Load& load) {
   return result;
 }
 
+bool is_worth_balancing(const Load& load) {
+  constexpr int kHandful = 5;
+  const auto has_most = [&](const auto& server) {
+    return server.second > kHandful && 3 * server.second > 2 * total_of(load);
+  };
+  return total_of(excess(load)) > kHandful || std::ranges::any_of(load, has_most);
+}
+
 std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients) {
   const auto rate = [](const nats::ConnInfo& client) {
     const std::chrono::duration<double> age = client.last_activity - client.start;

@@ -34,6 +34,10 @@ base::Result<Load> clients_by_node(const cluster::Poller& poller,
 // times the mean, rounded up.
 Load excess(const Load& load);
 
+// Returns whether the imbalance justifies disconnects that nobody has asked for. It does if more than
+// a handful of clients would move, or if one server has more than a handful, and two thirds of all.
+bool is_worth_balancing(const Load& load);
+
 int total_of(const Load& load);
 
 // Sorts clients by the rate at which they receive messages, lowest first. Quiet clients are the

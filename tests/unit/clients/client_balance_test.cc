@@ -6,6 +6,13 @@
 using namespace clients;
 
 TEST_SUITE("clients: client balance") {
+  TEST_CASE("a handful of clients is not worth moving, unless one server has most of them") {
+    CHECK_FALSE(clients::is_worth_balancing({{"A", 5}, {"B", 0}, {"C", 0}}));
+    CHECK_FALSE(clients::is_worth_balancing({{"A", 34}, {"B", 37}, {"C", 19}}));
+    CHECK(clients::is_worth_balancing({{"A", 8}, {"B", 3}}));
+    CHECK(clients::is_worth_balancing({{"A", 45}, {"B", 45}, {"C", 0}}));
+  }
+
   TEST_CASE("no server keeps more than 1.2 times the mean, rounded up") {
     CHECK(excess({{"A", 61}, {"B", 29}, {"C", 0}}) == Load{{"A", 28}});
     CHECK(excess({{"A", 34}, {"B", 36}, {"C", 20}}).empty());
