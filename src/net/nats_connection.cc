@@ -221,6 +221,9 @@ class LibnatsConnection final : public NatsConnection {
                                                   std::string_view data,
                                                   std::size_t max_responses,
                                                   base::nanoseconds timeout) override;
+  base::Result<std::vector<Message>> request_each(const std::string& subject,
+                                                  const std::vector<std::string>& payloads,
+                                                  base::nanoseconds timeout) override;
   std::string new_inbox() const override;
   std::string server() const override;
   std::string server_id() const override;
@@ -229,6 +232,11 @@ class LibnatsConnection final : public NatsConnection {
 
  private:
   Result<void> open_inbox();
+  // Returns the reply subject to pass to await_responses().
+  base::Result<std::string> send_request(const std::string& subject, std::string_view data);
+  base::Result<std::vector<Message>> await_responses(const std::string& reply,
+                                                     std::size_t max_responses,
+                                                     base::nanoseconds timeout);
 
   std::unique_ptr<State> state_;
 };
@@ -308,6 +316,11 @@ struct LibnatsConnection::State {
     auto reply = fmt::format("{}.{}", inbox, random_token());
     pending_requests[reply] = {.subject = subject, .violation = inbox_violation};
     return reply;
+  }
+
+  void remove_pending_request(const std::string& reply) {
+    const std::lock_guard lock(mutex);
+    pending_requests.erase(reply);
   }
 
   // The server reports a denial by the subject, and keeps the connection. Without this callback, libnats
@@ -566,6 +579,15 @@ Result<Message> NatsConnection::request(const std::string& subject,
   return std::move(responses.front());
 }
 
+Result<std::vector<Message>> NatsConnection::request_each(const std::string& subject,
+                                                          const std::vector<std::string>& payloads,
+                                                          base::nanoseconds timeout) {
+  std::vector<Message> responses;
+  for (const auto& payload : payloads)
+    responses.push_back(TRY(request(subject, payload, timeout)));
+  return responses;
+}
+
 Result<void> LibnatsConnection::open_inbox() {
   const std::lock_guard lock(state_->inbox_mutex);
   if (!state_->inbox.empty()) return {};
@@ -581,31 +603,62 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
                                                              std::string_view data,
                                                              std::size_t max_responses,
                                                              base::nanoseconds timeout) {
-  const auto operation = "request to " + subject;
   TRY(open_inbox());
   const auto started = base::current_clock().now();
-  const auto reply = state_->add_pending_request(subject);
-  const auto sent = publish(subject, data, reply, {});
+  auto responses = await_responses(TRY(send_request(subject, data)), max_responses, timeout);
+  base::log::debug("nats request {}: {} after {}",
+                   subject,
+                   base::count_of(responses ? responses->size() : 0, "response"),
+                   base::format_duration(base::current_clock().now() - started));
+  return responses;
+}
 
+Result<std::vector<Message>> LibnatsConnection::request_each(
+    const std::string& subject,
+    const std::vector<std::string>& payloads,
+    base::nanoseconds timeout) {
+  TRY(open_inbox());
+  std::vector<std::string> replies;
+  const auto exchange = [&]() -> Result<std::vector<Message>> {
+    for (const auto& payload : payloads)
+      replies.push_back(TRY(send_request(subject, payload)));
+    std::vector<Message> responses;
+    for (const auto& reply : replies) {
+      auto response = TRY(await_responses(reply, 1, timeout));
+      if (response.empty()) return libnats_error(NATS_TIMEOUT, "request to " + subject);
+      responses.push_back(std::move(response.front()));
+    }
+    return responses;
+  };
+  auto responses = exchange();
+  for (const auto& reply : replies)
+    state_->remove_pending_request(reply);
+  return responses;
+}
+
+Result<std::string> LibnatsConnection::send_request(const std::string& subject,
+                                                    std::string_view data) {
+  auto reply = state_->add_pending_request(subject);
+  const auto sent = publish(subject, data, reply, {});
+  if (sent) return reply;
+  state_->remove_pending_request(reply);
+  return sent.error();
+}
+
+Result<std::vector<Message>> LibnatsConnection::await_responses(const std::string& reply,
+                                                                std::size_t max_responses,
+                                                                base::nanoseconds timeout) {
   std::unique_lock lock(state_->mutex);
   auto& pending = state_->pending_requests.at(reply);
-  if (sent) {
-    state_->changed.wait_for(lock, base::wait_context().stop, timeout, [&] {
-      return state_->closed || pending.has_no_responders ||
-             pending.responses.size() >= max_responses;
-    });
-  }
-  auto [requested, responses, has_no_responders, violation] = std::move(pending);
+  state_->changed.wait_for(lock, base::wait_context().stop, timeout, [&] {
+    return state_->closed || pending.has_no_responders || pending.responses.size() >= max_responses;
+  });
+  auto [subject, responses, has_no_responders, violation] = std::move(pending);
   state_->pending_requests.erase(reply);
   const bool is_closed = state_->closed;
   lock.unlock();
 
-  base::log::debug("nats request {}: {} after {}",
-                   subject,
-                   base::count_of(responses.size(), "response"),
-                   base::format_duration(base::current_clock().now() - started));
-
-  if (!sent) return sent.error();
+  const auto operation = "request to " + subject;
   if (responses.size() < max_responses) TRY(base::check_canceled());
   if (responses.empty() && !violation.empty()) {
     return Error(

@@ -100,6 +100,12 @@ class NatsConnection {
                                                           std::size_t max_responses,
                                                           base::nanoseconds timeout) = 0;
 
+  // Sends a request for each payload without waiting in between, and returns their responses in the
+  // same order. `timeout` applies to each response. Only for requests that change nothing.
+  virtual base::Result<std::vector<Message>> request_each(const std::string& subject,
+                                                          const std::vector<std::string>& payloads,
+                                                          base::nanoseconds timeout);
+
   // Returns a reply subject that other clients cannot guess, below the inbox prefix of the nats CLI
   // context if it has one. request() uses the same kind of subject.
   virtual std::string new_inbox() const;

@@ -4,6 +4,7 @@
 #include "actions/action.h"
 #include "cluster/io/stream_access.h"
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -49,6 +50,7 @@ class ContentReader {
   Context& context_;
   cluster::StreamAccess& access_;
   const base::nanoseconds timeout_;
+  std::atomic<std::size_t> active_reads_ = 0;
   std::mutex mutex_;
   base::Time reserved_until_{};  // protected by mutex_
 };

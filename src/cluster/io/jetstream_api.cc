@@ -31,6 +31,15 @@ std::string api_subject(const RaftGroupView& group, const std::string& verb) {
   return fmt::format("$JS.API.CONSUMER.{}.{}.{}", verb, group.stream, group.consumer);
 }
 
+Result<Json> parse_api_response(const std::string& subject, const net::Message& response) {
+  auto json = TRY(Json::parse(response.data));
+  const auto* error = json.find("error");
+  if (error == nullptr) return json;
+  const auto code =
+      (*error)["code"].integer() == kNotFound ? ErrorCode::not_found : ErrorCode::refused;
+  return Error(code, fmt::format("{}: {}", subject, (*error)["description"].text()));
+}
+
 net::ConnectSettings settings_for(const std::vector<std::string>& servers, const plan::Auth& auth) {
   net::ConnectSettings settings;
   settings.servers = servers;
@@ -142,13 +151,26 @@ Result<Json> JetStreamApi::send(const std::string& account,
                                 base::nanoseconds timeout) {
   const auto text = payload.is_null() ? std::string() : payload.dump();
   const auto connection = TRY(connection_to(account));
-  const auto response = TRY(connection->request(subject, text, timeout));
-  auto json = TRY(Json::parse(response.data));
-  const auto* error = json.find("error");
-  if (error == nullptr) return json;
-  const auto code =
-      (*error)["code"].integer() == kNotFound ? ErrorCode::not_found : ErrorCode::refused;
-  return Error(code, fmt::format("{}: {}", subject, (*error)["description"].text()));
+  return parse_api_response(subject, TRY(connection->request(subject, text, timeout)));
+}
+
+Result<std::vector<Json>> JetStreamApi::next_messages(const RaftGroupView& stream,
+                                                      const std::vector<std::uint64_t>& sequences) {
+  std::vector<std::string> payloads;
+  for (const auto sequence : sequences)
+    payloads.push_back(fmt::format(R"({{"seq":{},"next_by_subj":">"}})", sequence));
+  const auto subject = api_subject(stream, "MSG.GET");
+  const auto connection = TRY(connection_to(stream.account));
+  const auto responses = TRY(connection->request_each(subject, payloads, kApiTimeout));
+  std::vector<Json> messages;
+  for (const auto& response : responses) {
+    const auto json = parse_api_response(subject, response);
+    if (!json && !json.error().what.ends_with("no message found")) return json.error();
+    if (json && (*json)["message"]["seq"].unsigned_integer() < sequences[messages.size()])
+      return Error(ErrorCode::protocol, "the server returned a different message than requested");
+    messages.push_back(json ? (*json)["message"] : Json());
+  }
+  return messages;
 }
 
 Result<bool> JetStreamApi::has(const RaftGroupView& stream) {

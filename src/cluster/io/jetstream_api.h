@@ -64,6 +64,11 @@ class JetStreamApi {
                                    const std::string& verb,
                                    const base::Json& payload = {});
 
+  // Requests the first message at or after each sequence, all at once. Returns them in the same
+  // order, with null where the stream has no such message.
+  base::Result<std::vector<base::Json>> next_messages(const RaftGroupView& stream,
+                                                      const std::vector<std::uint64_t>& sequences);
+
   // Changes the replica count and preserves the rest of `config`, which must come from
   // StreamAccess::verified_info().
   base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
