@@ -87,8 +87,8 @@ generate: build/build.ninja ## Update docs/reference and the output of the scena
 	@$(BUILD) docs_tests cluster_tests scenario_tests setups_tests
 	@SCENARIOS_UPDATE=1 build/tests/scenario/scenario_tests -ts=scenarios
 	@DOCS_UPDATE=1 build/tests/unit/docs/docs_tests
-	@DOCS_UPDATE=1 build/tests/unit/cluster/cluster_tests -tc='the manual lists*'
-	@DOCS_UPDATE=1 build/tests/system/setups/setups_tests -tc='the manual lists*'
+	@DOCS_UPDATE=1 build/tests/unit/cluster/cluster_tests -tc='the README lists*'
+	@DOCS_UPDATE=1 build/tests/system/setups/setups_tests -tc='the README lists*'
 
 lint: ## Check the formatting, and run static analysis
 	@.ci/lint

@@ -1,4 +1,4 @@
-# Pushes the image and the chart of a release when a maintainer publishes it. release.yml has built the image. See docs/building.md.
+# Pushes the image and the chart of a release when a maintainer publishes it. release.yml has built the image. See packaging/README.md.
 name: Publish
 on:
   release:

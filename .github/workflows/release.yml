@@ -1,5 +1,5 @@
 # Builds and tests the files of a release. For a tag, it attests them and attaches them to a draft release. No file or image is
-# public until a maintainer publishes that release, which starts publish.yml. See docs/building.md.
+# public until a maintainer publishes that release, which starts publish.yml. See packaging/README.md.
 name: Release
 on:
   push:

@@ -30,7 +30,7 @@
 // A replica has all of another's messages if its range has no gaps and covers the other's range, or
 // if their counters agree in both samples. Any other case is unknown.
 // tests/unit/cluster/replica_comparison_accuracy_test.cc validates the verdicts against real
-// servers, and docs/reference/operations.md lists the inconclusive cases.
+// servers, and tests/unit/cluster/README.md lists the inconclusive cases.
 //
 // Equal counters do not prove equal content. actions/jetstream/replica_readings.h reads the sequences.
 // Source: nats-server issue 7549; observed on 2.10.27, 2.12.15 and 2.15.1.

@@ -17,7 +17,7 @@
 // completing it. No I/O.
 //
 // Data reported by a server or its process is untrusted (invariant I30) and is only used for the fields
-// listed in docs/concepts/security.md. The settings that control how natsctl accesses a host come
+// listed in src/discover/README.md. The settings that control how natsctl accesses a host come
 // only from the operator's options and from host configuration that only an administrator can
 // change.
 namespace discover {

@@ -12,7 +12,7 @@
 // Decides how a run responds to a failed step (invariants I35 and I38). Restarting a server on its
 // old version is itself a risk, so it takes evidence against the change on that very server. Slowness,
 // silence and the fault of a peer are not evidence. Everything that affects the response is part of
-// the Incident, so the logged decision is the one that is carried out. docs/concepts/upgrades.md
+// the Incident, so the logged decision is the one that is carried out. docs/how-to/troubleshoot.md
 // shows the same table. No I/O.
 namespace run {
 

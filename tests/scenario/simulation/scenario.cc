@@ -201,7 +201,7 @@ void Scenario::execute_triggers(const std::string& step) {
     execute(triggers_.extract(triggers_.lower_bound(step)).mapped());
 }
 
-// ---- The invariants of docs/reference/invariants.md that hold in every scenario, whatever it expects.
+// ---- The invariants of src/invariants.md that hold in every scenario, whatever it expects.
 
 void Scenario::check_stop(const Host& host) {
   follow_journals();

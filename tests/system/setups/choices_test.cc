@@ -52,11 +52,11 @@ TEST_SUITE("setups") {
     CHECK_THROWS(setups::cover_pairs(3, "mainframe"));
   }
 
-  TEST_CASE("the manual lists the choices of the setups") {
+  TEST_CASE("the README lists the choices of the setups") {
     std::string table = "| Choice | Values | Meaning |\n|---|---|---|\n";
     for (const auto& [name, values, description] : setups::choices())
       table += fmt::format("| {} | `{}` | {} |\n", name, base::join(values, "`, `"), description);
-    const auto file = support::in_project("docs/reference/setups.md");
+    const auto file = support::in_project("tests/system/setups/README.md");
     if (!base::environment_variable("DOCS_UPDATE").empty())
       support::replace_part(file, "choices", table);
     const auto part = "<!-- choices -->\n" + table + "<!-- end of choices -->";

@@ -389,8 +389,8 @@ TEST_SUITE("cluster: replica comparison accuracy") {
     CHECK(damaged > answers.size() / 2);
   }
 
-  TEST_CASE("the manual lists the rows that the comparison cannot decide") {
-    const auto file = support::in_project("docs/reference/operations.md");
+  TEST_CASE("the README lists the rows that the comparison cannot decide") {
+    const auto file = support::in_project("tests/unit/cluster/README.md");
     auto page = *base::read_file(file);
     const std::string begin = "<!-- unknown -->\n";
     const auto from = page.find(begin) + begin.size();
@@ -398,7 +398,7 @@ TEST_SUITE("cluster: replica comparison accuracy") {
     const auto table = describe_unknown(recorded_answers());
     if (base::environment_variable("DOCS_UPDATE").empty()) {
       CHECK_MESSAGE(page.substr(from, length) == table,
-                    "docs/reference/operations.md is outdated; run make generate");
+                    "tests/unit/cluster/README.md is outdated; run make generate");
     } else {
       REQUIRE(base::write_file(file, page.replace(from, length, table)));
     }

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-// Verifies the invariants of docs/reference/invariants.md after a run, independently of the code that
+// Verifies the invariants of src/invariants.md after a run, independently of the code that
 // must ensure them: what happened is read from the servers' logs, and natsctl's journal is only
 // believed about its intents. From `run`, this library uses the format of events and nothing else.
 namespace verify {
