@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/cluster_diagnosis.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "cluster/healthz_assets.h"
 #include "cluster/orphaned_consumers.h"
 #include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
@@ -36,6 +38,7 @@ using Diagnoses = std::vector<Diagnosis>;
 using Servers = std::vector<const Sample*>;
 
 constexpr std::size_t kMaxListedServers = 3;
+constexpr std::string_view kNoRaftNode = "group node missing";  // ends a /healthz error
 // A server that has just started connects within a second or two.
 constexpr auto kTimeToLink = std::chrono::seconds(10);
 
@@ -297,17 +300,27 @@ void diagnose_accounts(Diagnoses& all, const Servers& servers) {
   }
 }
 
+// A replica that could not open its Raft log calls itself the leader. Source: /jsz of 2.10.27.
+bool lacks_leader(const RaftGroupView& consumer, const Snapshot& now) {
+  return std::ranges::all_of(consumer.replicas, [&](const GroupReplica& replica) {
+    const auto& health = now.nodes.at(replica.node).healthz;
+    return replica.reported_leader().empty() ||
+           (health && health->error.ends_with(kNoRaftNode) &&
+            base::contains(find_unhealthy_assets(*health), consumer.path()));
+  });
+}
+
 // A consumer runs on its leader. After a peer removal, its replicas may never elect one, although
 // /healthz passes. Source: /jsz of 2.10.27, 2.12.15 and 2.14.5, with R1 consumers of an R3 stream.
 void diagnose_leaderless_consumers(Diagnoses& all, const Snapshot& now) {
   const auto groups = shared_raft_groups(now);
   const auto previous = shared_raft_groups(now, SampleSelection::previous);
   for (const auto& [key, consumer] : *groups) {
-    if (consumer.consumer.empty() || !is_leaderless(consumer) || consumer.is_forming() ||
+    if (consumer.consumer.empty() || !lacks_leader(consumer, now) || consumer.is_forming() ||
         is_leaderless(groups->at(consumer.stream_key())))
       continue;
     const auto earlier = previous->find(key);
-    if (earlier == previous->end() || !is_leaderless(earlier->second)) continue;
+    if (earlier == previous->end() || !lacks_leader(earlier->second, now)) continue;
     all.push_back(
         {consumer.path(),
          Health::consumer_offline,
@@ -405,10 +418,14 @@ std::vector<Diagnosis> find_problems(const plan::Plan& plan,
     std::erase_if(all, [](const Diagnosis& one) {
       return one.health == Health::catching_up || one.health == Health::unhealthy;
     });
-  if (std::ranges::count(all, Health::consumer_orphaned, &Diagnosis::health) > 0)
-    std::erase_if(all, [](const Diagnosis& one) {
-      return one.is_about_server() && one.cause.ends_with("consumer not found");
+  const auto drop_symptom = [&](Health cause, std::string_view error) {
+    if (std::ranges::count(all, cause, &Diagnosis::health) == 0) return;
+    std::erase_if(all, [&](const Diagnosis& one) {
+      return one.is_about_server() && one.cause.ends_with(error);
     });
+  };
+  drop_symptom(Health::consumer_orphaned, "consumer not found");
+  drop_symptom(Health::consumer_offline, kNoRaftNode);
   return all;
 }
 

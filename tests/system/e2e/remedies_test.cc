@@ -216,7 +216,11 @@ TEST_SUITE("remedies") {
     std::vector<std::string> gone;
     for (const auto& problem : (*json)["problems"].items())
       gone.push_back(problem["name"].text());
-    cluster.natsctl({"repair", "--remove-peer", base::join(gone, ",")});
+    cluster.natsctl({"repair",
+                     "--remove-peer",
+                     base::join(gone, ","),
+                     "--accept",
+                     "only-replica-on-peer:" + base::join(gone, ",only-replica-on-peer:")});
     cluster.expect_healthy_with_orders();
   }
 
@@ -369,7 +373,7 @@ TEST_SUITE("remedies") {
       }
       cluster.start(name);
     }
-    cluster.wait_for("Consumer $G/ORDERS/W has no leader");
+    CHECK(cluster.wait_for("$G/ORDERS/W has no leader").find("Wait") == std::string::npos);
 
     recreate_consumer(client, "ORDERS");
     cluster.expect_healthy_with_orders();
