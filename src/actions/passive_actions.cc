@@ -63,6 +63,7 @@ constexpr base::nanoseconds kVerifyPollInterval = std::chrono::milliseconds(250)
 
 // A node that already ran the release was not restarted and has its previous server ID.
 bool was_upgraded(const Context& context, const plan::Node& node) {
+  if (!context.plan.is_selected(node.name)) return false;
   const auto before = context.before.find(node.name);
   return before == context.before.end() || before->second.version != context.plan.release.version;
 }

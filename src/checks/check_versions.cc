@@ -7,8 +7,8 @@
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/playbook.h"
+#include "rules/catalog.h"
 #include "rules/release_path.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 #include <mutex>
@@ -68,11 +68,11 @@ findings::Findings check_versions(const Input& input) {
     facts.restarts = playbook::has_effect(input.steps, playbook::Effect::restarts_server);
     found = test_running_binaries(input, facts);
   }
-  findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+  findings::append(found, rules::evaluate_upgrade(rules::catalog(), facts));
 
   // A restart takes its version from the Pod template, so the template must follow the upgrade
   // path.
-  const auto hops = rules::recommended_hops(rules::built_in_rules(), facts);
+  const auto hops = rules::recommended_hops(rules::catalog(), facts);
   for (auto& finding : found) {
     if (finding.id == rules::kSeriesSkipped &&
         input.release_change == playbook::ReleaseChange::none && !hops.empty())

@@ -38,6 +38,7 @@ struct Command {
   // have been parsed.
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
+  bool has_advisories_option = false;
   bool uses_selected_context = false;  // the selected nats CLI context is its default cluster
   std::string_view group = {};         // heading in --help; empty: listed on its own line
 };

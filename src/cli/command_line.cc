@@ -6,6 +6,7 @@
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/values.h"
 #include "base/wait.h"
 #include "cli/completion.h"
@@ -15,6 +16,8 @@
 #include "cli/sudo_password.h"
 #include "commands/acceptance.h"
 #include "plan/nats_context.h"
+#include "rules/catalog.h"
+#include "rules/osv.h"
 #include "web/access.h"
 
 #include <algorithm>
@@ -256,6 +259,20 @@ std::vector<std::string> cluster_arguments(const CLI::App& command,
   return selected;
 }
 
+// Selects the options and their values from the repeatable `arguments`.
+std::vector<std::string> option_arguments(const CLI::App& command,
+                                          const std::vector<std::string>& arguments) {
+  std::vector<std::string> selected;
+  for (std::size_t i = 0; i < arguments.size() && arguments[i] != "--"; ++i) {
+    if (!arguments[i].starts_with('-')) continue;
+    selected.push_back(arguments[i]);
+    const auto* option = find_option(command, arguments[i]);
+    if (option != nullptr && option->get_items_expected_min() > 0 && i + 1 < arguments.size())
+      selected.push_back(arguments[++i]);
+  }
+  return selected;
+}
+
 // The address after --web is optional, but CLI11 would consume the next word even if it is a plan.
 void add_default_web_address(std::vector<const char*>& words) {
   for (std::size_t at = 0; at < words.size() && std::string_view(words[at]) != "--"; ++at) {
@@ -311,6 +328,17 @@ void choose_default_cluster(const Command& command, Globals& globals) {
   globals.arguments.insert(globals.arguments.end(), {"--context", context});
 }
 
+void record_arguments(const CLI::App& command,
+                      const Command& definition,
+                      const std::vector<const char*>& words,
+                      Globals& globals) {
+  globals.command = command.get_name();
+  globals.arguments = repeatable_arguments(command, words);
+  if (is_cluster_missing(command, globals)) choose_default_cluster(definition, globals);
+  globals.cluster_arguments = cluster_arguments(command, globals.arguments);
+  globals.option_arguments = option_arguments(command, globals.arguments);
+}
+
 void add_accept_option(CLI::App& command, std::vector<std::string>& lists) {
   command.add_option("--accept", lists, "Accept risks (ID[:SUBJECT],...); adds to $NATSCTL_ACCEPT")
       ->allow_extra_args(false)
@@ -333,6 +361,28 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
   const bool is_variable_valid =
       add_acceptances(globals, {base::environment_variable("NATSCTL_ACCEPT")}, "NATSCTL_ACCEPT");
   return add_acceptances(globals, lists, "--accept") && is_variable_valid;
+}
+
+void add_advisories_option(CLI::App& command, std::string& file) {
+  command
+      .add_option(
+          "--advisories", file, "Add the advisories in this OSV file; default: $NATSCTL_ADVISORIES")
+      ->type_name("FILE");
+}
+
+// Runs the command, with the advisories of `file` or $NATSCTL_ADVISORIES in the catalog.
+int run_with_advisories(const Run& handler, const Globals& globals, std::string file) {
+  const auto* origin = file.empty() ? "NATSCTL_ADVISORIES" : "--advisories";
+  if (file.empty()) file = base::environment_variable(origin);
+  if (file.empty()) return handler(globals);
+  auto extended = [&]() -> base::Result<rules::Rules> {
+    const auto text = TRY(base::read_text_file(TRY(read_local_path(file)), base::limits::kAnyFile));
+    auto merged = rules::with_osv_advisories(rules::catalog(), text);
+    return merged ? merged : std::move(merged).error().in(file);
+  }();
+  if (!extended) return fail(std::move(extended).error().in(origin), run::kUsageError);
+  const rules::CatalogScope scope(*std::move(extended));
+  return handler(globals);
 }
 
 void add_help(CLI::App& app) {
@@ -384,10 +434,12 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
 
   std::map<const CLI::App*, std::pair<const Command*, Run>> handlers;
   std::vector<std::string> accept_lists;
+  std::string advisories;
   for (const auto& command : command_table()) {
     auto* sub = app.add_subcommand(command.name, command.summary);
     handlers[sub] = {&command, command.define(*sub)};
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
+    if (command.has_advisories_option) add_advisories_option(*sub, advisories);
     // Every command accepts --yes, so scripts need not know which commands prompt.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
@@ -423,15 +475,15 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   const auto& [definition, handler] = handlers.at(command);
-  globals.command = command->get_name();
-  globals.arguments = repeatable_arguments(*command, words);
-  if (is_cluster_missing(*command, globals)) choose_default_cluster(*definition, globals);
-  globals.cluster_arguments = cluster_arguments(*command, globals.arguments);
+  record_arguments(*command, *definition, words, globals);
   use_token_variable(globals.auth);
 
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);
-  const int exit_code = is_valid ? handler(globals) : run::kUsageError;
+  const int exit_code = !is_valid ? run::kUsageError
+                        : definition->has_advisories_option
+                            ? run_with_advisories(handler, globals, advisories)
+                            : handler(globals);
   // Input errors were printed individually as text, so add the machine-readable reason here.
   if (exit_code == run::kUsageError && globals.output != output::Output::text &&
       !output::has_printed())

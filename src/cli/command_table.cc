@@ -4,6 +4,7 @@
 #include "base/values.h"
 #include "cli/command.h"
 #include "cli/option_values.h"
+#include "commands/window.h"
 #include "plan/values.h"
 
 #include <CLI/CLI.hpp>
@@ -15,6 +16,12 @@ namespace {
 // Marks a command that runs checks or gates and can therefore report a risk.
 Command with_accept(Command command) {
   command.has_accept_option = true;
+  return command;
+}
+
+// Marks a command whose result depends on the security advisories.
+Command with_advisories(Command command) {
+  command.has_advisories_option = true;
   return command;
 }
 
@@ -56,15 +63,15 @@ const std::vector<Command>& command_table() {
   // In the order in which help lists them. Most people need only the first group.
   static const auto kTable = flatten_groups({
       {"",
-       {with_selected_context(with_accept(check_command())),
-        with_accept(upgrade_command()),
-        with_selected_context(status_command()),
+       {with_selected_context(with_accept(with_advisories(check_command()))),
+        with_accept(with_advisories(upgrade_command())),
+        with_selected_context(with_advisories(status_command())),
         with_accept(resume_command()),
         with_accept(rollback_command())}},
       {"Prepare",
        {with_accept(rehearse_command()),
         with_accept(drill_command()),
-        explain_command(),
+        with_advisories(explain_command()),
         discover_command(),
         runbook_command()}},
       {"Maintain",
@@ -213,9 +220,12 @@ void add_maintenance_options(CLI::App& app, commands::PlanSource& source) {
 }
 
 void add_run_options(CLI::App& app, commands::RunOptions& options) {
-  app.add_option(
-         "--deadline", options.deadline, "Pause the run after this duration, for example 30m")
-      ->type_name("DURATION");
+  with_reader(app.add_option("--deadline",
+                             options.deadline,
+                             "End of the window, such as 30m or 02:00; no server is begun that "
+                             "would not finish by then"),
+              commands::read_deadline)
+      ->type_name("WHEN");
   app.add_option("--report", options.html, "Also write the HTML report to this file")
       ->type_name("FILE");
   app.add_option(

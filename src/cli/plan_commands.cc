@@ -3,6 +3,7 @@
 // The check, explain and runbook commands. Read-only.
 #include "cli/command.h"
 #include "commands/acceptance.h"
+#include "commands/check.h"
 #include "commands/runbook.h"
 
 #include <CLI/CLI.hpp>

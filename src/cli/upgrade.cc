@@ -5,7 +5,7 @@
 
 #include "cli/command.h"
 #include "cli/option_values.h"
-#include "commands/run_controls.h"
+#include "commands/check.h"
 #include "nats/version.h"
 #include "rehearsal/rehearse.h"
 #include "run/recovery_options.h"
@@ -55,6 +55,9 @@ using commands::UpgradeOptions;
 void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
   add_plan_options(app, options.source);
   add_maintenance_options(app, options.source);
+  add_list_option(
+      app, "--only", options.source.only, "Upgrade only these servers, or those of these clusters")
+      ->type_name("SERVERS");
   options.rehearse = rehearsal::rehearse_review;
   app.add_flag("--rehearse",
                options.must_rehearse,
@@ -110,7 +113,9 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   source.playbook = playbook::kRestart;
   add_cluster_options(app, source);
   add_keep_online_option(app, source);
-  add_list_option(app, "--only", source.only, "Restart only these servers")->type_name("SERVERS");
+  add_list_option(
+      app, "--only", source.only, "Restart only these servers, or those of these clusters")
+      ->type_name("SERVERS");
   app.add_flag(
       "--outdated", source.only_outdated, "Restart only Pods that do not match the Pod template");
   // For `natsctl controller`.
@@ -131,8 +136,7 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
     auto& source = options->source;
     source.needs_release = source.playbook.empty();
     if (!*dry_run) return run_operation(globals, *options);
-    return commands::show_plan(
-        globals, source, commands::controls_from(options->run_options, {}).approve);
+    return commands::show_plan(globals, source, options->run_options);
   };
 }
 

@@ -24,7 +24,8 @@ const std::map<std::string, UsageGuide> kGuides = {
      {.examples = {"natsctl check    # uses the selected nats CLI context",
                    "natsctl check --ssh h1,h2,h3 --sudo",
                    "natsctl check --statefulset nats --namespace shop",
-                   "natsctl check --to 2.14 http://127.0.0.1:8222"},
+                   "natsctl check --to 2.14 http://127.0.0.1:8222",
+                   "natsctl check fleet/*.yaml --advisories osv.json"},
       .common_options =
           words("CLUSTER --to --accept --verbose --context --user --token-file --creds --tlsca")}},
     {"upgrade",
@@ -38,7 +39,8 @@ const std::map<std::string, UsageGuide> kGuides = {
      {.examples = {"natsctl status    # uses the selected nats CLI context",
                    "natsctl status --ssh h1,h2,h3",
                    "natsctl status --statefulset nats --namespace shop",
-                   "natsctl status --watch http://127.0.0.1:8222"},
+                   "natsctl status --watch http://127.0.0.1:8222",
+                   "natsctl status fleet/*.yaml"},
       .common_options =
           words("CLUSTER --watch --output --context --user --token-file --creds --tlsca")}},
     {"resume",

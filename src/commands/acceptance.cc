@@ -8,8 +8,8 @@
 #include "output/findings_text.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "rules/catalog.h"
 #include "rules/descriptions.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 
@@ -129,16 +129,19 @@ int explain_finding(const Settings& settings, const std::string& id) {
     return run::kSuccess;
   }
 
-  if (const auto* advisory = rules::find_advisory(rules::built_in_rules(), id)) {
+  if (const auto* advisory = rules::find_advisory(rules::catalog(), id)) {
     output::print(settings.output == output::Output::text
                       ? explain_advisory(*advisory, settings)
                       : advisory_json(*advisory).dump_pretty() + "\n");
     return run::kSuccess;
   }
-  if (const auto name = base::lower(id); name.starts_with("cve-") || name.starts_with("ghsa-")) {
-    output::print_error(fmt::format("{} is not in natsctl's catalog ({}); see advisories.nats.io",
-                                    id,
-                                    rules::built_in_rules().reviewed));
+  if (const auto name = base::lower(id);
+      name.starts_with("cve-") || name.starts_with("ghsa-") || name.starts_with("go-")) {
+    output::print_error(
+        fmt::format("{} is not in natsctl's catalog ({}); for newer advisories, pass an OSV file "
+                    "with --advisories",
+                    id,
+                    rules::catalog().reviewed));
     return run::kUsageError;
   }
 

@@ -2,15 +2,13 @@
 #include "commands/advisory_text.h"
 
 #include "base/text.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 
 #include <algorithm>
 
 #include <fmt/core.h>
 
 namespace commands {
-
-namespace {
 
 using base::Json;
 
@@ -34,16 +32,13 @@ Json advisories_json(const rules::Advisories& advisories) {
   return list;
 }
 
-}  // namespace
-
 std::string describe_advisory(const rules::Advisory& advisory) {
   return fmt::format("{} ({}): {}.", advisory.id, advisory.severity, advisory.what);
 }
 
 std::string explain_advisory(const rules::Advisory& advisory, const Settings& settings) {
   auto text = describe_advisory(advisory) + "\n\n";
-  for (const auto& [first, last, fixed] :
-       rules::affected_releases(rules::built_in_rules(), advisory)) {
+  for (const auto& [first, last, fixed] : rules::affected_releases(rules::catalog(), advisory)) {
     text += fmt::format("Affects {}{}. {}\n",
                         first.text(),
                         first == last ? "" : " to " + last.text(),
@@ -55,13 +50,13 @@ std::string explain_advisory(const rules::Advisory& advisory, const Settings& se
 
 Json advisory_json(const rules::Advisory& advisory) {
   auto affected = Json::array();
-  for (const auto& [first, last, fixed] :
-       rules::affected_releases(rules::built_in_rules(), advisory)) {
+  for (const auto& [first, last, fixed] : rules::affected_releases(rules::catalog(), advisory)) {
     affected.push(Json::object({{"first", first.text()},
                                 {"last", last.text()},
                                 {"fixed", fixed ? Json(fixed->text()) : Json()}}));
   }
   return Json::object({{"id", advisory.id},
+                       {"aliases", advisory.aliases},
                        {"severity", advisory.severity},
                        {"what", advisory.what},
                        {"affected", affected}});
@@ -76,7 +71,7 @@ rules::AdvisoryChange advisories_of_change(const cluster::Snapshot& now,
     if (const auto version = nats::Version::parse(sample.varz ? sample.varz->version : ""))
       running.insert(*version);
   }
-  return rules::compare_advisories(rules::built_in_rules(), running, *parsed);
+  return rules::compare_advisories(rules::catalog(), running, *parsed);
 }
 
 std::string describe_advisory_change(const rules::AdvisoryChange& change) {

@@ -16,7 +16,11 @@ std::string describe_advisory(const rules::Advisory& advisory);  // "CVE-… (hi
 // The text of `natsctl explain CVE-…`, with the affected and the fixed versions.
 std::string explain_advisory(const rules::Advisory& advisory, const Settings& settings);
 
+// "26 advisories (10 high)", or the ID and the severity of a single one.
+std::string count_advisories(const rules::Advisories& advisories);
+
 base::Json advisory_json(const rules::Advisory& advisory);
+base::Json advisories_json(const rules::Advisories& advisories);
 
 // Compares the versions that the servers run with `target`.
 rules::AdvisoryChange advisories_of_change(const cluster::Snapshot& now, const std::string& target);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/control.h"
 
+#include "base/text.h"
 #include "base/user_name.h"
 #include "checks/config_checks.h"
 #include "commands/acceptance.h"
+#include "commands/check.h"
 #include "commands/execute_run.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
@@ -29,14 +31,23 @@ namespace commands {
 
 namespace {
 
-// Defaults to the newest run, or to the run that it left paused if the newest run has finished.
-base::Result<std::string> find_run(const run::RunStore& store, const std::string& id) {
-  auto found = TRY(store.find(id));
-  const auto events =
-      id.empty() ? run::load_journal(store.journal_of(found)) : std::vector<run::Event>();
+// Returns the newest run, or the run that it left paused if the newest run has finished.
+base::Result<std::string> find_default_run(const run::RunStore& store) {
+  auto found = TRY(store.find({}));
+  const auto events = run::load_journal(store.journal_of(found));
   const auto state = events ? run::fold(*events) : run::RunState();
   if (state.phase != run::Phase::finished || !state.paused_run) return found;
   return store.find(state.paused_run->run);
+}
+
+// There is no default while a different run is active, because that may be on another cluster.
+base::Result<std::string> find_run(const run::RunStore& store, const std::string& id) {
+  if (!id.empty()) return store.find(id);
+  auto found = TRY(find_default_run(store));
+  const auto active = store.active_runs();
+  if (active.empty() || active == std::vector{found}) return found;
+  return base::Error(base::ErrorCode::invalid,
+                     "name the run that you mean; active: " + base::join(active, ", "));
 }
 
 int fail_to_read(const Settings& settings, const base::Error& error) {
@@ -175,10 +186,6 @@ int undo_by_new_run(const Settings& settings,
 }  // namespace
 
 int resume_run(const Settings& settings, const ControlOptions& options) {
-  if (!options.run_options.deadline.empty() &&
-      !duration_option("--deadline", options.run_options.deadline))
-    return run::kUsageError;
-
   const auto store = settings.store();
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
@@ -217,7 +224,8 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
     // On failure, the already staged releases are enough. A recovery restart installs nothing.
     if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
     MonitoringProxy proxy(session);
-    if (const int exit_code = store.holder() ? run::kSuccess : proxy.open(true)) return exit_code;
+    if (const int exit_code = store.is_active(*run) ? run::kSuccess : proxy.open(true))
+      return exit_code;
     summary = proxy.after(resume(session, *run, *run_options));
   }
   return follow_path(settings, std::move(summary), *run_options);
@@ -257,7 +265,7 @@ int send_or_execute(const Settings& settings,
   }
 
   // The run may have stopped during the confirmation prompt.
-  if (is_running && store.holder()) return send_and_confirm(store, state, request);
+  if (is_running && store.is_active(*run)) return send_and_confirm(store, state, request);
   // Needed only if the temporary node was removed.
   if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
   return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();

@@ -21,6 +21,7 @@
 #include "commands/traffic.h"
 #include "commands/unfinished_run.h"
 #include "commands/web_page.h"
+#include "commands/window.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
 #include "output/run_summary.h"
@@ -28,6 +29,7 @@
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "platform/platform.h"
+#include "playbook/node_order.h"
 #include "run/cluster_sampler.h"
 #include "run/consumer_recovery.h"
 #include "run/control_request.h"
@@ -87,7 +89,7 @@ run::RunStarted first_event(const Session& session,
 // Location of a run: its directory and log, and the state lock, which is held until the run stops.
 struct ActiveRun {
   run::RunStore store;
-  std::optional<base::FileLock> lock;
+  std::optional<run::StateLock> lock;
   std::string holder;  // of the state lock
   std::string run;
   bool has_report = false;  // an up-to-date one
@@ -97,7 +99,8 @@ struct ActiveRun {
 void announce_run(const ActiveRun& active_run) {
   const auto& store = active_run.store;
   store.clear_request(active_run.run);
-  if (auto named = store.name_holder({.description = active_run.holder, .run = active_run.run});
+  if (auto named =
+          active_run.lock->name_holder({.description = active_run.holder, .run = active_run.run});
       !named)
     output::print_error(named.error().what);
   const auto file = store.run_directory(active_run.run) / "natsctl.log";
@@ -289,10 +292,6 @@ auto make_node_observer(Session& session) {
   };
 }
 
-std::optional<base::nanoseconds> time_limit_of(const RunOptions& options) {
-  return options.deadline.empty() ? std::nullopt : duration_option("--deadline", options.deadline);
-}
-
 // The probe tries all servers and reports only the last one, so credentials are checked separately.
 std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> auth_errors;
@@ -306,10 +305,8 @@ RunSummary fail_to_start(const Settings& settings, run::Reason reason, const std
   return {.reason = reason};
 }
 
-std::optional<base::nanoseconds> time_until(std::optional<base::Time> deadline,
-                                            const base::Clock& clock) {
-  if (!deadline) return std::nullopt;
-  return std::max<base::nanoseconds>(*deadline - clock.now(), std::chrono::milliseconds(1));
+std::string format_deadline(std::optional<base::Time> deadline, const base::Clock& clock) {
+  return deadline ? base::format_time(clock.wall() + (*deadline - clock.now())) : "";
 }
 
 struct StartedProbe {
@@ -361,7 +358,8 @@ RunSummary run_steps(Session& session,
   const auto has_request = [&] {
     return active_run.store.pending_request(active_run.run).has_value();
   };
-  const StopConditions stops(session.settings, *session.clock, time_limit_of(options), has_request);
+  const StopConditions stops(
+      session.settings, *session.clock, time_left_until(options.deadline), has_request);
 
   gates::GateWaiter waiter(
       *session.clock,
@@ -416,7 +414,7 @@ RunSummary run_steps(Session& session,
           .run = active_run.run,
           .events = journal.events(),
           .is_asked_to_stop = is_asked_to_stop,
-          .time_left = time_until(stops.deadline(), *session.clock)};
+          .deadline = format_deadline(stops.deadline(), *session.clock)};
 }
 
 // Adds what only the steps and the options of a run reveal.
@@ -435,10 +433,11 @@ void complete_target(Session& session, const playbook::Steps& steps, const RunOp
   target->add_commands(session.plan, std::move(commands));
 }
 
-Result<ActiveRun> acquire_state_lock(const Settings& settings) {
+Result<ActiveRun> acquire_state_lock(const Session& session) {
+  const auto& settings = session.settings;
   auto store = settings.store();
   auto holder = fmt::format("natsctl {}, process {}", settings.command, ::getpid());
-  auto lock = TRY(store.lock({.description = holder, .run = ""}));
+  auto lock = TRY(store.lock(session.cluster_identity(), {.description = holder, .run = ""}));
   return ActiveRun{
       .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
 }
@@ -471,6 +470,7 @@ std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run
     output::print_error(problem.text());
   if (!plan) return std::nullopt;
   plan->policy.accept.add_all(state.accepted.entries);
+  plan->only = playbook::selection_of(*plan, state.steps);
   return plan;
 }
 
@@ -482,7 +482,7 @@ std::optional<base::nanoseconds> duration_option(const std::string& name, const 
 }
 
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
-  auto active_run = acquire_state_lock(session.settings);
+  auto active_run = acquire_state_lock(session);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
 
   complete_target(session, new_run.steps, options);
@@ -540,7 +540,12 @@ RunSummary continue_run(Session& session,
                         const std::string& run,
                         const RunOptions& options,
                         const Start& start) {
-  auto active_run = acquire_state_lock(session.settings);
+  // The run may hold a different lock if its hosts are now reached another way.
+  if (const auto holder = session.settings.store().holder_of_run(run))
+    return fail_to_start(session.settings,
+                         run::Reason::locked,
+                         fmt::format("run {} is being executed by {}", run, holder->description));
+  auto active_run = acquire_state_lock(session);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
   active_run->run = run;
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);

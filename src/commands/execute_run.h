@@ -35,7 +35,7 @@ struct NewRun {
 
 // Options of commands that execute steps.
 struct RunOptions {
-  std::string deadline;     // a duration; empty for no deadline
+  std::string deadline;     // see window.h; empty for no deadline
   bool take_over = false;   // take over the leases of a dead natsctl process
   bool is_checked = false;  // skip the `preflight` step, as the checks just passed
   bool keeps_run = true;    // keep the run in the state directory after natsctl exits
@@ -64,7 +64,7 @@ struct RunSummary {
   std::string run = {};                 // run ID; empty if the run did not start
   std::vector<run::Event> events = {};  // journal events, excluding monitoring samples
   bool is_asked_to_stop = false;        // a stop was requested, even if too late to take effect
-  std::optional<base::nanoseconds> time_left = {};  // time remaining until the deadline
+  std::string deadline = {};            // as a time, for the runs that follow in the same window
 
   int exit_code() const { return exit_code_of(reason); }
 };

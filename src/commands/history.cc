@@ -42,8 +42,8 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   if (events->empty()) return {run, "", "", "-", "stopped before its first step"};
 
   const auto state = run::fold(*events);
-  const auto holder = state.reason ? std::nullopt : store.holder();
-  const bool is_running = holder && holder->run == run;
+  const auto holder = state.reason ? std::nullopt : store.holder_of_run(run);
+  const bool is_running = holder.has_value();
   const auto status = word_for(status_of(state, is_running)) + ": ";
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
@@ -136,10 +136,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
     view.show(event);
   if (!options.follow) return run::kSuccess;
 
-  const auto is_active = [&] {
-    const auto holder = store.holder();
-    return holder && (holder->run == *run || holder->run.empty());  // empty: it is still starting
-  };
+  const auto is_active = [&] { return store.may_be_active(*run); };
   const auto followed = view.follow(reader, base::current_clock(), settings.graceful(), is_active);
   return followed ? run::kSuccess : output::fail(followed.error(), run::kInternalError);
 }

@@ -11,7 +11,9 @@
 #include "base/without_repeats.h"
 #include "cluster/offline_peers.h"
 #include "commands/acceptance.h"
+#include "commands/fleet.h"
 #include "commands/operations/operation.h"
+#include "commands/partial_upgrade.h"
 #include "config/temp_node_addresses.h"
 #include "discover/discover_cluster.h"
 #include "nats/version.h"
@@ -354,26 +356,12 @@ int report_missing_release(const PlanSource& source) {
   return run::kUsageError;
 }
 
-int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
-  std::vector<std::string> members;
-  for (const auto& node : plan.nodes)
-    members.push_back(node.name);
-  for (const auto& name : only) {
-    if (plan.is_member(name)) continue;
-    const auto what = fmt::format(
-        "--only: unknown server {}; the servers are {}", name, base::join(members, ", "));
-    return output::fail(invalid_usage(what), run::kUsageError);
-  }
-  plan.only = only;
-  return run::kSuccess;
-}
-
 // Points out an unfinished run, which may have stopped a server or left its temporary node running.
 void mention_unfinished_run(const Settings& settings) {
   const auto store = settings.store();
   const auto latest = store.find({});
   const auto events = latest ? run::load_journal(store.journal_of(*latest)) : latest.error();
-  if (!events || events->empty() || store.holder()) return;
+  if (!events || events->empty() || store.is_active(*latest)) return;
   if (run::fold(*events).phase == run::Phase::finished) return;
   output::print_error("The last run is not finished. To continue it:\n  " +
                       run::command_line(settings.state_dir_option(), {"resume", *latest}));
@@ -421,6 +409,11 @@ std::string find_location_error(const Settings& settings, const PlanSource& sour
   }
   if (has_kubernetes_options(source.search) && source.search.stateful_set.empty())
     return "--namespace, --kube-context and --kubeconfig require --statefulset";
+  const auto is_yaml = [](const auto& word) {
+    return word.ends_with(".yaml") || word.ends_with(".yml");
+  };
+  if (std::ranges::any_of(source.locations, is_yaml) || names_fleet(source))
+    return "pass either one plan file or URLs; only status and check take several plan files";
   const auto urls = read_urls(source.locations);
   return urls ? "" : urls.error().what;
 }
@@ -661,8 +654,10 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
 LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
   if (source.of_run) return {.plan = source.of_run};
   auto loaded = load_whole_plan(settings, source, files);
-  const int exit_code = loaded.plan ? select_members(*loaded.plan, source.only) : run::kSuccess;
-  return exit_code == run::kSuccess ? loaded : LoadedPlan{.exit_code = exit_code};
+  const auto selected =
+      loaded.plan ? select_members(*loaded.plan, source.only) : base::Result<void>();
+  return selected ? loaded
+                  : LoadedPlan{.exit_code = output::fail(selected.error(), run::kUsageError)};
 }
 
 void override_credentials(plan::Plan& plan, const Settings& settings) {

@@ -28,7 +28,6 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
                                                const plan::Plan& plan,
                                                const StoredTarget& target) {
   const auto runs = store.runs();
-  if (runs.empty() || store.holder()) return {};
   for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
     const auto events = run::load_journal(store.journal_of(*id));
     if (!events) continue;  // a run with an unreadable journal cannot be resumed
@@ -39,7 +38,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
     if (const auto earlier = read_target(store, *id);
         earlier && *earlier && !may_be_same_cluster(**earlier, target))
       continue;
-    return state;
+    return store.is_active(*id) ? std::nullopt : std::optional(std::move(state));
   }
   return {};
 }
@@ -54,7 +53,8 @@ base::Result<void> abandon_run(const Session& session,
                                const std::string& run,
                                const std::string& successor) {
   const auto store = session.settings.store();
-  const auto lock = TRY(store.lock({.description = "natsctl upgrade", .run = run}));
+  const auto lock =
+      TRY(store.lock(session.cluster_identity(), {.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
   TRY(journal.append({.text = "taken over by run " + successor,
                       .data = run::RunFinished{{.reason = run::Reason::superseded}}}));

@@ -15,8 +15,8 @@ namespace commands {
 bool has_taken_effect(const run::RunState& state);
 
 // Returns the most recent upgrade run that succeeded or changed any of the plan's servers, or
-// nullopt if there is none. Also returns nullopt while another natsctl process is executing a run;
-// the caller detects that case when it tries to lock the state directory.
+// nullopt if there is none. Also returns nullopt while another natsctl process is executing that
+// run; the caller detects that case when it tries to take the state lock.
 std::optional<run::RunState> find_previous_run(const Session& session);
 
 // The same for a plan whose nodes are at `target`.

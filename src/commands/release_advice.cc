@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "commands/advisory_text.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ std::string describe_support(const rules::Advice& advice) {
     return "This version of natsctl has no information about nats-server " + name + ".";
   if (advice.series->is_supported) return name + " still receives fixes.";
   std::vector<std::string> supported;
-  for (const auto& series : rules::built_in_rules().series) {
+  for (const auto& series : rules::catalog().series) {
     if (series.is_supported) supported.push_back(rules::series_name(series.last));
   }
   return fmt::format(
@@ -63,15 +63,22 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
   for (const auto& line : describe_advisories(advice, settings.verbose))
     text += row(std::exchange(word, ""), line);
 
+  if (!advice.unfixed.empty())
+    text += row("", "No known release fixes " + count_advisories(advice.unfixed) + ".");
   if (advice.smallest_fix && advice.smallest_fix != advice.recommended) {
     const auto fix = advice.smallest_fix->text();
-    text += row("", fmt::format("The smallest upgrade without advisories is {}:", fix)) +
-            label("") + upgrade_command(fix, settings) + "\n";
+    text +=
+        row("",
+            fmt::format("The smallest upgrade {} is {}:",
+                        advice.unfixed.empty() ? "without advisories" : "that closes the others",
+                        fix)) +
+        label("") + upgrade_command(fix, settings) + "\n";
   }
 
-  const auto& reviewed = rules::built_in_rules().reviewed;
+  const auto& reviewed = rules::catalog().reviewed;
   if (!advice.recommended && advice.series == nullptr)
     return text + row("upgrade", "Unknown. Update natsctl to get a recommendation.");
+  if (!advice.recommended && !advice.advisories.empty()) return text;
   if (!advice.recommended)
     return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");
   // A series selects its latest patch version, which may be newer than the catalog.
@@ -85,17 +92,14 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
 
 base::Json advice_json(const rules::Advice& advice) {
   using base::Json;
-  auto advisories = Json::array();
-  for (const auto* advisory : advice.advisories)
-    advisories.push(advisory_json(*advisory));
   return Json::object(
       {{"running", advice.running.text()},
        {"supported", advice.series ? Json(advice.series->is_supported) : Json()},
        {"defects", advice.defects},
-       {"advisories", advisories},
+       {"advisories", advisories_json(advice.advisories)},
        {"smallest_fix", advice.smallest_fix ? Json(advice.smallest_fix->text()) : Json()},
        {"recommended", advice.recommended ? Json(advice.recommended->text()) : Json()},
-       {"catalog", rules::built_in_rules().reviewed}});
+       {"catalog", rules::catalog().reviewed}});
 }
 
 }  // namespace commands

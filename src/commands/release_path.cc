@@ -4,9 +4,9 @@
 #include "base/text.h"
 #include "commands/session.h"
 #include "release/release_download.h"
+#include "rules/catalog.h"
 #include "rules/evaluate_rules.h"
 #include "rules/release_path.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 #include <set>
@@ -72,7 +72,7 @@ rules::Hops computed_hops(const plan::Release& target,
                           const rules::Facts& facts,
                           const CheckRelease& check,
                           std::string& omissions) {
-  const auto& catalog = rules::built_in_rules();
+  const auto& catalog = rules::catalog();
   const auto recommended = rules::recommended_hops(catalog, facts);
   if (recommended.empty()) return {};
 
@@ -118,7 +118,7 @@ ReleasePath choose_path(const plan::Plan& plan,
   for (std::size_t i = 1; i < path.releases.size(); ++i) {
     const auto& release = path.releases[i];
     const auto hop = rules::facts_of_hop(facts, path.releases[i - 1].version, release.version);
-    findings::append(path.findings, rules::evaluate_upgrade(rules::built_in_rules(), hop));
+    findings::append(path.findings, rules::evaluate_upgrade(rules::catalog(), hop));
     // Automatically chosen hops have already passed this check.
     if (target.via || i == hops.size()) findings::append(path.findings, check(release));
   }

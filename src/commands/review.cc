@@ -17,7 +17,7 @@
 #include "commands/advisory_text.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
-#include "commands/operations/recovery_restart.h"
+#include "commands/partial_upgrade.h"
 #include "commands/release_advice.h"
 #include "commands/unfinished_run.h"
 #include "commands/unmatched_names.h"
@@ -222,21 +222,6 @@ void add_findings_of_path(Review& review) {
   });
 }
 
-// Checks the hosts, the configs and the release, which needs no monitoring.
-int review_unmonitored(Session& session) {
-  auto found = checks::check_release_on_path(
-      session.plan, {session.executors, *session.poller}, download_options());
-  findings::append(found, to_findings(session.missing));
-  found.push_back(kNotMonitored.at(
-      {},
-      name_unmonitored_members(session.plan) +
-          " no monitoring port, so natsctl cannot check health, clients or streams.",
-      "`natsctl upgrade` offers to check the servers through a temporary node before it changes "
-      "anything."));
-  if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
-  return print_verdict(session.settings, found, session.plan.policy.accept);
-}
-
 // Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod
 // template has not changed since.
 void mark_up_to_date_pods(const Session& session, plan::ClusterView& view) {
@@ -401,30 +386,6 @@ int ask_question(const Session& session, const Confirmation& confirmation, std::
   });
 }
 
-// Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
-int with_review(const Settings& settings,
-                const PlanSource& source,
-                run::Approve approve,
-                const std::function<int(const Review&, const std::string& overview)>& finish) {
-  announce_review(settings);
-  const auto [session, failure] = open_session(settings, source);
-  if (!session) return failure;
-  const auto playbook = load_playbook(*session);
-  if (!playbook) return run::kUsageError;
-  if (needs_monitoring_proxy(*session)) return review_unmonitored(*session);
-  const auto unfinished = read_unfinished_run(*session);
-  const auto recovery_restart =
-      unfinished.obstacle.empty() ? review_recovery_restart(*session, *playbook) : std::nullopt;
-  const auto review =
-      recovery_restart ? *recovery_restart : review_cluster(*session, *playbook, unfinished);
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
-  if (const int exit_code = verify_names(*session, review)) return exit_code;
-  if (settings.output != output::Output::text) return finish(review, {});
-  const auto overview = overview_of(*session, review, approve);
-  output::print(overview + "\n");
-  return finish(review, overview);
-}
-
 }  // namespace
 
 rules::AdvisoryChange Review::advisories() const {
@@ -510,6 +471,7 @@ Review review_cluster(const Session& session,
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   add_findings_of_path(review);
+  findings::append(review.findings, check_partial_upgrade(review));
   findings::append(review.findings, to_findings(session.missing));
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt
@@ -517,6 +479,20 @@ Review review_cluster(const Session& session,
   if (!unfinished.obstacle.empty()) review.findings.clear();
   findings::append(review.findings, check_take_over(unfinished, plan, playbook));
   return review;
+}
+
+int review_unmonitored(Session& session) {
+  auto found = checks::check_release_on_path(
+      session.plan, {session.executors, *session.poller}, download_options());
+  findings::append(found, to_findings(session.missing));
+  found.push_back(kNotMonitored.at(
+      {},
+      name_unmonitored_members(session.plan) +
+          " no monitoring port, so natsctl cannot check health, clients or streams.",
+      "`natsctl upgrade` offers to check the servers through a temporary node before it changes "
+      "anything."));
+  if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
+  return print_verdict(session.settings, found, session.plan.policy.accept);
 }
 
 int verify_names(const Session& session, const Review& review) {
@@ -542,7 +518,8 @@ int print_verdict(const Settings& settings,
                                     {"exit_code", exit_code_of(reason)},
                                     {"findings", output::findings_json(found, accepted)}});
     if (advice) json.set("advice", advice_json(*advice));
-    if (!context.advisories.is_null()) json.set("advisories", context.advisories);
+    for (const auto& [key, value] : context.json.fields())
+      json.set(key, value);
     output::print_line(settings.output == output::Output::json ? json.dump_pretty() : json.dump());
   }
   return exit_code_of(reason);
@@ -584,55 +561,6 @@ int confirm(Session& session, const Confirmation& confirmation) {
     accepted.add(findings::entry_for(risk));
   gates::tolerate_unhealthy_streams(accepted, found, session.poller->cached());
   return run::kSuccess;
-}
-
-int check_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(
-      settings,
-      source,
-      run::Approve::never,
-      [&](const Review& review, const std::string& overview) {
-        const auto& plan = review.plan;
-        const bool has_target =
-            source.names_release() || !source.playbook.empty() || !source.maintenance.empty() ||
-            (source.is_file() && !output::other_releases(plan, review.now).empty());
-        return print_verdict(
-            settings,
-            review.findings,
-            plan.policy.accept,
-            {.advice = has_target ? std::nullopt
-                                  : rules::advise(rules::built_in_rules(),
-                                                  checks::version_facts(plan, review.now, {})),
-             .advisories = has_target ? advisory_change_json(review.advisories()) : base::Json(),
-             .overview = overview,
-             .problems = cluster::find_problems(plan, review.now)});
-      });
-}
-
-int show_plan(const Settings& settings, const PlanSource& source, run::Approve approve) {
-  return with_review(
-      settings, source, approve, [&](const Review& review, const std::string& overview) {
-        const auto& plan = review.plan;
-        if (settings.output == output::Output::text) {
-          if (!settings.verbose) {
-            output::print_line(fmt::format(
-                "{} (-v shows them)", base::count_of(review.preview.steps.list.size(), "step")));
-          }
-          print_verdict(
-              settings,
-              review.findings,
-              plan.policy.accept,
-              {.overview = overview, .problems = cluster::find_problems(plan, review.now)});
-        } else {
-          auto json = playbook::to_json(plan, review.preview);
-          json.set("path", versions_of(review.path));
-          json.set("advisories", advisory_change_json(review.advisories()));
-          json.set("findings", output::findings_json(review.findings, plan.policy.accept));
-          output::print_line(json.dump_pretty());
-        }
-        return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
-                                                                               : run::kRefused;
-      });
 }
 
 }  // namespace commands

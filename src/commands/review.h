@@ -59,6 +59,10 @@ Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished = {});
 
+// Checks the hosts, the configs and the release, which needs no monitoring. Prints the verdict, and
+// returns the exit code.
+int review_unmonitored(Session& session);
+
 // Returns the overview that precedes the findings and the confirmation prompt.
 std::string overview_of(const Session& session, const Review& review, run::Approve approve);
 
@@ -72,7 +76,7 @@ int verify_names(const Session& session, const Review& review);
 // What print_verdict() shows or refers to besides the findings.
 struct VerdictContext {
   std::optional<rules::Advice> advice = {};
-  base::Json advisories = {};                     // those that the target closes or adds
+  base::Json json = {};                           // further keys of the JSON output
   std::string overview = {};                      // the text printed before
   std::vector<cluster::Diagnosis> problems = {};  // for the commands that cure the findings
 };
@@ -110,14 +114,6 @@ struct Confirmation {
 // "Upgrade", unless `is_confirmed` is set. If the operator agrees, the displayed risks are marked
 // as accepted in `session.plan`. Returns 0 to proceed, or the exit code to stop with.
 int confirm(Session& session, const Confirmation& confirmation);
-
-// Implements `natsctl check`: runs the preflight checks and prints the findings. If no target
-// version is given, also advises whether to upgrade. Returns the exit code.
-int check_plan(const Settings& settings, const PlanSource& source);
-
-// Implements `natsctl upgrade --dry-run`: prints the planned upgrade and the preflight findings
-// without changing the cluster. Returns the exit code, which is the same as that of `natsctl check`.
-int show_plan(const Settings& settings, const PlanSource& source, run::Approve approve);
 
 // Tells an interactive user that natsctl is checking the cluster, which may take a while.
 void announce_review(const Settings& settings);

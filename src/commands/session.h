@@ -67,6 +67,10 @@ class Session {
   // Prints the missing servers. For commands that have no preflight checks to report them.
   void mention_missing() const;
 
+  // Returns a text that tells this cluster from others with the same names and ports, for its state
+  // lock. Plans that list different servers of a cluster are kept apart by the leases instead.
+  std::string cluster_identity() const;
+
   // Returns the names of the members in plan order, then the temporary node.
   std::vector<std::string> servers() const;
 };

@@ -24,10 +24,11 @@ struct Settings {
   // Those of `arguments` that name the cluster and its credentials. Any command that takes a cluster
   // accepts them. Empty if this command takes none.
   std::vector<std::string> cluster_arguments;
-  run::fs::path state_dir;       // never empty
-  plan::Auth auth;               // command-line credentials; these override the plan's
-  plan::Auth system;             // command-line credentials for the system account
-  findings::Acceptances accept;  // from --accept and NATSCTL_ACCEPT
+  std::vector<std::string> option_arguments;  // `arguments` without the command and its operands
+  run::fs::path state_dir;                    // never empty
+  plan::Auth auth;                            // command-line credentials; these override the plan's
+  plan::Auth system;                          // command-line credentials for the system account
+  findings::Acceptances accept;               // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
 
   run::RunStore store() const { return run::RunStore(state_dir); }

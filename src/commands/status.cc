@@ -13,6 +13,8 @@
 #include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/cluster_summary.h"
+#include "commands/fleet.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/review.h"
 #include "commands/session.h"
@@ -189,41 +191,58 @@ int exit_code_for(const Session& session, const Problems& problems) {
   return is_healthy && session.missing.empty() ? run::kSuccess : run::kRefused;
 }
 
-// Follows the live run of the state directory, if it is for the session's cluster.
+// Follows the live run of the session's cluster, if the state directory has one.
 class LiveRun {
  public:
   explicit LiveRun(const Session& session) : session_(session) {}
 
   // Returns what the run is waiting for, or an empty string if no run is waiting.
-  std::string describe_wait() {
+  std::string describe_wait(const cluster::Snapshot& now) {
     const auto store = session_.settings.store();
-    const auto holder = store.holder();
-    if (!holder || holder->run.empty()) return {};
-    if (holder->run != state_.run) {
-      reader_.emplace(store.journal_of(holder->run));
-      state_ = {};
-    }
+    for (const auto& id : store.active_runs()) {
+      auto& [reader, state, progress] =
+          runs_.try_emplace(id, Followed{run::JournalReader(store.journal_of(id))}).first->second;
+      const auto events = reader.read();
+      if (!events) continue;
+      for (const auto& event : *events) {
+        run::apply(state, event);
+        if (!event.step.empty())
+          progress = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
+      }
 
-    const auto events = reader_->read();
-    if (!events) return {};
-    for (const auto& event : *events) {
-      run::apply(state_, event);
-      if (!event.step.empty())
-        progress_ = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
+      auto wait = run::describe_wait(state);
+      if (wait.empty() && state.current) wait = progress;
+      if (!wait.empty() && is_of_cluster(state, now)) return "Run " + id + " is waiting. " + wait;
     }
-
-    auto wait = run::describe_wait(state_);
-    if (wait.empty() && state_.current) wait = progress_;
-    const auto& cluster = session_.plan.cluster;
-    if (wait.empty() || (!cluster.empty() && cluster != state_.cluster)) return {};
-    return "Run " + state_.run + " is waiting. " + wait;
+    return {};
   }
 
  private:
+  struct Followed {
+    run::JournalReader reader;
+    run::RunState state = {};
+    std::string progress = {};  // of the current step
+  };
+
+  // Many clusters are called "nats", so the name decides only if there is no server to compare.
+  bool is_of_cluster(const run::RunState& state, const cluster::Snapshot& now) const {
+    bool has_other_server = false;
+    for (const auto& [node, sample] : now.nodes) {
+      if (!sample.varz) continue;
+      const auto has_server = [&id = sample.varz->server_id](const auto& entry) {
+        return entry.second.server_id == id;
+      };
+      if (std::ranges::any_of(state.before, has_server) ||
+          std::ranges::any_of(state.servers, has_server))
+        return true;
+      has_other_server |= node != state.node_in_progress() || session_.plan.nodes.size() > 1;
+    }
+    const auto& cluster = session_.plan.cluster;
+    return !has_other_server && (cluster.empty() || cluster == state.cluster);
+  }
+
   const Session& session_;
-  std::optional<run::JournalReader> reader_;
-  run::RunState state_;
-  std::string progress_;  // of the current step
+  std::map<std::string, Followed> runs_;
 };
 
 // Describes what the active run is waiting for, or else what is wrong with the servers. The remedies
@@ -248,35 +267,6 @@ std::string legend_of(const output::Table& table,
   if (sentences.empty()) return {};
   return output::wrap(terminal.paint(output::Color::dim, base::join(sentences, " ")),
                       terminal.width);
-}
-
-base::Json problems_json(const Settings& settings,
-                         const Problems& problems,
-                         const cluster::Snapshot& now) {
-  auto list = base::Json::array();
-  for (const auto& problem : problems) {
-    auto json = base::Json::object({{"name", problem.node},
-                                    {"state", name_of(problem.health)},
-                                    {"cause", problem.cause},
-                                    {"symptoms", base::Json(cluster::find_symptoms(now, problem))},
-                                    {"remedy", problem.remedy},
-                                    {"transient", problem.is_transient()}});
-    for (const auto& option : run::remedy_options(cluster::commands_of({problem}),
-                                                  settings.cluster_arguments,
-                                                  settings.state_dir_option()))
-      json.set("command", option.command);
-    if (problem.command) json.set("arguments", problem.command->arguments);
-    list.push(std::move(json));
-  }
-  return list;
-}
-
-base::Json unfinished_run_json(const Settings& settings, const run::Leases::Status& unfinished) {
-  auto json = to_json(*unfinished.record);
-  for (const auto& option : run::remedy_options(
-           rollback_commands(unfinished), settings.cluster_arguments, settings.state_dir_option()))
-    json.set("command", option.command);
-  return json;
 }
 
 // Listing all connections is a load on a large server, and only a rejection makes it necessary.
@@ -335,24 +325,22 @@ int print_status(Session session, LiveRun& live_run) {
   const auto drains = estimate_drain_times(session, snapshot);
   const auto inspections = inspect_members(session, snapshot);
   const auto problems = list_problems(session, snapshot, inspections);
-  const auto wait = live_run.describe_wait();
+  const auto wait = live_run.describe_wait(snapshot);
   const auto unfinished = read_unfinished_run(session);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
 
   if (session.settings.output != output::Output::text) {
-    auto json = output::cluster_json(servers, snapshot, drains, inspections);
+    auto json = cluster_summary_json(session, snapshot, problems, unfinished);
+    json.set("servers", output::cluster_json(servers, snapshot, drains, inspections)["servers"]);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
-    json.set("problems", problems_json(session.settings, problems, snapshot));
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
     if (!controller.empty()) {
       json.set("controller", controller);
       json.set("logins", logins_json(session, snapshot));
     }
-    if (unfinished.record)
-      json.set("unfinished_run", unfinished_run_json(session.settings, unfinished));
     output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
                                                                        : json.dump());
   } else {
@@ -412,10 +400,12 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
                                              inspections);
     auto lines = format_table(table, printer.terminal());
     problems = list_problems(session, snapshot, inspections);
-    auto text =
-        output::jetstream_line(snapshot) + "\n" +
-        describe_problems(
-            session, live_run.describe_wait(), snapshot, problems, printer.terminal().width - 1);
+    auto text = output::jetstream_line(snapshot) + "\n" +
+                describe_problems(session,
+                                  live_run.describe_wait(snapshot),
+                                  snapshot,
+                                  problems,
+                                  printer.terminal().width - 1);
     text.insert(0, legend_of(table, text, printer.terminal()));
     for (auto& line : base::split(text, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
@@ -434,6 +424,12 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
 }  // namespace
 
 int show_status(const Settings& settings, const StatusOptions& options) {
+  if (names_fleet(options.source)) {
+    if (!options.watch) return show_fleet(settings, options.source);
+    return output::fail(settings.output,
+                        run::Reason::usage_error,
+                        "--watch takes one plan; for several, use: watch natsctl status PLAN...");
+  }
   const auto interval = base::parse_duration(options.interval);
   if (!interval)
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);

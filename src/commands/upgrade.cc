@@ -15,6 +15,7 @@
 #include "commands/run_controls.h"
 #include "commands/unfinished_run.h"
 #include "commands/web_page.h"
+#include "commands/window.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
 #include "playbook/operation_type.h"
@@ -35,27 +36,6 @@ namespace {
 
 // The run repeats the checks if the confirmation took longer.
 constexpr auto kMaxAgeOfReview = std::chrono::minutes(1);
-
-const findings::Kind kDeadlineTooShort(
-    {.id = "deadline-too-short",
-     .severity = findings::Severity::risk,
-     .why = "The cluster would be left on an intermediate version.",
-     .explanation =
-         "An upgrade through intermediate versions waits three minutes after reaching 2.11, and "
-         "again after reaching 2.12, so that the servers can compact their Raft logs. At the "
-         "deadline, the upgrade pauses at a safe point, and `natsctl resume` continues it."});
-
-findings::Findings check_deadline(const Review& review, const RunOptions& options) {
-  const auto deadline = base::parse_duration(options.deadline);
-  const auto& path = review.path;
-  const auto needed = review.preview.forecast.total * std::ssize(path.releases) + path.pauses;
-  if (!deadline || path.pauses == base::nanoseconds() || needed <= *deadline) return {};
-  return {kDeadlineTooShort.at({},
-                               fmt::format("The upgrade takes about {}, but the deadline is {}.",
-                                           playbook::format_estimate(needed),
-                                           base::format_duration(*deadline)),
-                               "Set a longer --deadline.")};
-}
 
 bool changes_anything(const playbook::Steps& steps) {
   return std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); });
@@ -132,17 +112,18 @@ int verify_start(const Session& session, const RunOptions& options) {
   if (const auto url = webhook_url(controls_from(options, options.inherited)); !url)
     return output::fail(settings.output, run::Reason::usage_error, url.error().what);
   // Fail early if another run is active, because the checks would only report its side effects.
-  const auto holder = settings.store().holder();
+  const auto holder = settings.store().holder_of_cluster(session.cluster_identity());
   if (!holder) return run::kSuccess;
   return output::fail(
       settings.output,
       run::Reason::locked,
-      fmt::format(
-          "{} is held by {}; this lock covers the whole state directory, so to work on another "
-          "cluster at the same time, pass a different --state-dir; watch the active run with: {}",
-          (settings.state_dir / "lock").string(),
-          holder->description,
-          run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
+      fmt::format("this cluster's lock is held by {}{}",
+                  holder->description,
+                  holder->run.empty()
+                      ? ""
+                      : "; watch its run with: " +
+                            run::command_line(settings.state_dir_option(),
+                                              {"journal", "--follow", holder->run})));
 }
 
 // Adds the servers that were not found to the result of a command (I14).
@@ -193,7 +174,8 @@ int confirm_review(Session& session,
   const bool needs_answer = changes || review.predecessor ||
                             !findings::blocking(review.findings, review.plan.policy.accept).empty();
   Confirmation confirmation{
-      .overview = overview_of(session, review, controls_from(options, options.inherited).approve),
+      .overview = overview_of(session, review, controls_from(options, options.inherited).approve) +
+                  overview_of_window(review, options.deadline, session.settings.terminal()),
       .findings = review.findings,
       .action = operation.question(review),
       .is_confirmed = prompt.yes || !needs_answer};
@@ -264,7 +246,7 @@ std::optional<Hop> restart_faulty_servers(Session& session,
       return output::fail(session.settings.output,
                           run::Reason::interrupted,
                           "stopped after the restart of " + review->fault->node);
-    if (summary->time_left) options.deadline = base::format_duration(*summary->time_left);
+    options.deadline = summary->deadline;
     if (!others.empty() && !playbook::maintains(playbook)) session.plan.only = others;
     if (session.settings.output == output::Output::text) output::print("\n");
   }
@@ -294,7 +276,7 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
 
     // Plan and check.
     auto review = review_cluster(session, *playbook, unfinished);
-    findings::append(review.findings, check_deadline(review, options));
+    findings::append(review.findings, check_deadline(review, options.deadline));
     // Nothing blocked the attempt with the temporary node.
     for (auto& finding : review.findings) {
       if (!prompt.network_advice.empty() && findings::blocks(finding, review.plan.policy.accept))
@@ -328,6 +310,7 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
     const auto advice = find_network_advice(session, summary);
     output::print_error("continuing without the temporary node" +
                         (advice.empty() ? "" : ". " + advice));
+    options.deadline = summary.deadline;
     temp_node->use = plan::TempNode::Use::never;
     session.poller->remove(temp_node->node.name);
     prompt = {.yes = prompt.yes, .inherited = prompt.inherited, .network_advice = advice};
@@ -357,15 +340,14 @@ base::nanoseconds time_left_to_settle(Session& session, const run::RunState& las
   return left;
 }
 
-// Waits for time_left_to_settle(), and subtracts the wait from `time_left`. Returns a reason if the
-// upgrade must pause.
+// Waits for time_left_to_settle(). Returns a reason if the upgrade must pause.
 std::optional<run::Reason> wait_for_log_compaction(Session& session,
                                                    const run::RunState& last_hop,
-                                                   std::optional<base::nanoseconds>& time_left) {
+                                                   const std::string& deadline) {
   const auto wait = time_left_to_settle(session, last_hop);
   if (wait <= base::nanoseconds()) return std::nullopt;
-  if (time_left && *time_left <= wait) return run::Reason::deadline_exceeded;
-  if (time_left) *time_left -= wait;
+  if (const auto left = time_left_until(deadline); left && *left <= wait)
+    return run::Reason::deadline_exceeded;
   output::print_error(
       fmt::format("waiting {} for the servers on {} to compact their Raft logs",
                   base::format_duration(std::chrono::ceil<std::chrono::seconds>(wait)),
@@ -389,8 +371,6 @@ int pause_between_hops(const Settings& settings,
 }  // namespace
 
 UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
-  const auto& deadline = options.run_options.deadline;
-  if (!deadline.empty() && !duration_option("--deadline", deadline)) return {run::kUsageError};
   const auto run_options = with_site(settings, options.run_options);
   if (!run_options) return {run::kUsageError};
 
@@ -450,11 +430,11 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     Session session(of_path, *std::move(next), std::move(target));
     MonitoringProxy proxy(session);
     if (const int exit_code = proxy.open(true)) return exit_code;
-    if (const auto reason = wait_for_log_compaction(session, state, last.time_left))
+    if (!last.deadline.empty()) options.deadline = last.deadline;
+    if (const auto reason = wait_for_log_compaction(session, state, options.deadline))
       return pause_between_hops(settings, *reason, state, session.plan);
 
     options.inherited = controls_for_next_hop(state);
-    if (last.time_left) options.deadline = base::format_duration(*last.time_left);
     auto hop = run_next_hop(
         session,
         {.yes = true, .inherited = findings::with_id(state.findings, kServerMissing.id)},

@@ -51,8 +51,12 @@ void check_version(ConditionResults& results,
 
 std::vector<ConditionResult> on_target_version(const GateContext& context) {
   ConditionResults results("on-target-version");
-  for (const auto* node : target_nodes(context))
-    check_version(results, context, *node, context.plan.release.version);
+  const auto& plan = context.plan;
+  for (const auto* node : target_nodes(context)) {
+    // A member that --only leaves out keeps its version.
+    if (!plan.is_member(node->name) || plan.is_selected(node->name))
+      check_version(results, context, *node, plan.release.version);
+  }
   return results.take();
 }
 

@@ -27,6 +27,10 @@ std::map<std::string, int> rank_clusters(const plan::Plan& plan, const plan::Clu
   return cluster_ranks;
 }
 
+Skipped skipped_as_unselected(const std::string& node) {
+  return {node, node + " is not selected"};
+}
+
 // Nodes with a lower rank come first.
 int rank_node(const std::string& word, const NodeView& node) {
   if (word == "unhealthy-first") return node.reachable && node.healthy ? 1 : 0;
@@ -52,7 +56,7 @@ NodeOrder order_nodes(const plan::Plan& plan,
     const auto node_view = view_of(node.name);
     const bool is_restarted = includes_upgraded && view.left_over.restarted.contains(node.name);
     if (!plan.is_selected(node.name) && !is_restarted) {
-      result.skipped.push_back({node.name, node.name + " is not selected"});
+      result.skipped.push_back(skipped_as_unselected(node.name));
     } else if (!includes_upgraded && node_view.reachable &&
                node_view.version == plan.release.version) {
       result.skipped.push_back(
@@ -86,6 +90,15 @@ NodeOrder order_nodes(const plan::Plan& plan,
         return false;
       });
   return result;
+}
+
+std::vector<std::string> selection_of(const plan::Plan& plan, const Steps& steps) {
+  std::vector<std::string> selected;
+  for (const auto& node : plan.nodes) {
+    if (std::ranges::count(steps.skipped, skipped_as_unselected(node.name)) == 0)
+      selected.push_back(node.name);
+  }
+  return selected.size() == plan.nodes.size() ? std::vector<std::string>() : selected;
 }
 
 }  // namespace playbook

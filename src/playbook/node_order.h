@@ -23,4 +23,7 @@ NodeOrder order_nodes(const plan::Plan& plan,
                       const plan::ClusterView& view,
                       ReleaseChange release = ReleaseChange::any);
 
+// Returns the value of Plan::only for which the steps were compiled.
+std::vector<std::string> selection_of(const plan::Plan& plan, const Steps& steps);
+
 }  // namespace playbook

@@ -58,10 +58,32 @@ Variable* find_variable(std::vector<Variable>& variables, const Group& group, co
   return best;
 }
 
-// Adds a variable for the next word of each script. Returns null if any script has no next word.
-Variable* add_variable(std::vector<Variable>& variables, const Group& group, const Rests& rests) {
-  const auto is_unnamed = [](const Variable& one) { return one.name.starts_with("VALUE"); };
-  Variable added{fmt::format("VALUE{}", std::ranges::count_if(variables, is_unnamed) + 1),
+// Names a value after the last word before it: "--store_dir " -> STORE_DIR_ARG. The suffix keeps it
+// apart from the shell's variables.
+std::string name_after(const std::string& text, const std::vector<Variable>& variables) {
+  static const std::regex name("\x01[^\x02]*\x02");
+  static const std::regex last_word("([A-Za-z][A-Za-z_-]*[A-Za-z]|[A-Za-z])[^A-Za-z]*$");
+  constexpr std::size_t kMaxContext = 200;
+  const auto before =
+      std::regex_replace(text.substr(text.size() - std::min(text.size(), kMaxContext)), name, "");
+  std::smatch match;
+  auto stem = (std::regex_search(before, match, last_word) ? match.str(1) + "_" : "") + "ARG";
+  std::ranges::transform(stem, stem.begin(), [](unsigned char letter) {
+    return static_cast<char>(letter == '-' ? '_' : std::toupper(letter));
+  });
+  auto unique = stem;
+  for (int number = 2; std::ranges::count(variables, unique, &Variable::name) > 0; ++number)
+    unique = fmt::format("{}{}", stem, number);
+  return unique;
+}
+
+// Adds a variable for the next word of each script, which follows `text`. Returns null if any script
+// has no next word.
+Variable* add_variable(std::vector<Variable>& variables,
+                       const Group& group,
+                       const Rests& rests,
+                       const std::string& text) {
+  Variable added{name_after(text, variables),
                  std::vector<std::string>(variables.front().values.size())};
   for (std::size_t i = 0; i < group.size(); ++i) {
     added.values[group[i]] = rests[i].substr(0, rests[i].find_first_not_of(kWordCharacters));
@@ -94,7 +116,7 @@ std::optional<std::string> merge_scripts(const ScriptMerger::Scripts& scripts,
     auto* variable = can_expand ? find_variable(variables, group, rests) : nullptr;
     const auto is_other = [&](std::string_view rest) { return next_token(rest) != token; };
     if (variable == nullptr && std::ranges::any_of(rests, is_other)) {
-      variable = can_expand ? add_variable(variables, group, rests) : nullptr;
+      variable = can_expand ? add_variable(variables, group, rests, text) : nullptr;
       if (variable == nullptr) return std::nullopt;
     }
 

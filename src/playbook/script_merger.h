@@ -27,7 +27,7 @@ class ScriptMerger {
 
   // Creates a merger that can substitute the given shell variables. The first variable must be
   // NODE, and its values must be unique and need no shell quoting. If no variable accounts for a
-  // difference between the scripts, the merger generates one, such as VALUE1.
+  // difference between the scripts, the merger generates one, named after the preceding word.
   explicit ScriptMerger(std::vector<Variable> variables) : variables_(std::move(variables)) {}
 
   // The scripts to merge, keyed by server index. A script may be empty.

@@ -186,7 +186,8 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
 }
 
 int run_locked(commands::Session& session, Result<void> (*operation)(LocalCluster&)) {
-  const auto lock = session.settings.store().lock({.description = "natsctl up or down", .run = ""});
+  const auto lock = session.settings.store().lock(session.cluster_identity(),
+                                                  {.description = "natsctl up or down", .run = ""});
   if (!lock) return output::fail(session.settings.output, run::Reason::locked, lock.error().what);
   LocalCluster cluster{.plan = session.plan,
                        .executors = session.executors,

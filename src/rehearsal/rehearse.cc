@@ -18,6 +18,7 @@
 #include "playbook/render.h"
 #include "rehearsal/config_validation.h"
 #include "rehearsal/snapshot_checks.h"
+#include "rules/catalog.h"
 #include "run/exit_code.h"
 
 #include <algorithm>
@@ -86,6 +87,7 @@ struct Verdict {
   std::string damage = {};                // the first difference, if they are not
   std::vector<std::string> omitted = {};  // see omitted_parts()
   bool has_reloaded = false;              // a config change succeeded before `run`
+  std::string path = {};                  // see Input::describe_path()
 
   // Returns whether `findings` prevented the run.
   bool is_refused() const { return run.reason == run::Reason::findings && !findings.empty(); }
@@ -116,7 +118,11 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
   findings::append(
       listed, findings::with_id(run::fold(run.events).findings, findings::kPartNotRehearsed.id));
 
-  const auto summary = output::markdown_summary(run.events, title, run.exit_code(), listed);
+  const auto summary =
+      output::markdown_summary(run.events,
+                               title + (verdict.path.empty() ? "" : ": " + verdict.path),
+                               run.exit_code(),
+                               listed);
   const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&
                     write(options.summary, summary);
   return done ? run.exit_code() : run::kInternalError;
@@ -201,6 +207,10 @@ std::vector<std::string> omitted_parts(const Model& model, const Sandbox& sandbo
   parts.insert(parts.end(), sandbox.left_out.begin(), sandbox.left_out.end());
   if (has_effect(model, playbook::Effect::runs_command))
     parts.emplace_back("hooks and run-command steps");
+  if (const auto target = nats::Version::parse(model.plan.release.version);
+      target && rules::catalog().series_of(*target) == nullptr)
+    parts.push_back(fmt::format("the known problems of {} (natsctl's catalog does not cover it)",
+                                rules::series_name(*target)));
   return parts;
 }
 
@@ -262,7 +272,7 @@ commands::RunSummary run_upgrade_path(commands::Session& session,
     last = commands::execute_run(
         session, make_run(session.plan, model.playbook, preview, omissions), run_options);
     if (last.reason != run::Reason::succeeded) break;
-    if (last.time_left) run_options.deadline = base::format_duration(*last.time_left);
+    run_options.deadline = last.deadline;
   }
   return last;
 }
@@ -283,8 +293,7 @@ Verdict change_sandbox(commands::Session& session,
     if (reloaded.run.reason != run::Reason::succeeded ||
         !changes_version(model.plan, model.cluster))
       return reloaded;
-    if (const auto left = reloaded.run.time_left)
-      run_options.deadline = base::format_duration(*left);
+    run_options.deadline = reloaded.run.deadline;
   }
   Verdict verdict{.run = run_upgrade_path(session, model, omissions, run_options),
                   .has_reloaded = !sandbox.next_configs.empty()};
@@ -352,19 +361,30 @@ struct Input {
   plan::ShortOutages short_outages = {};
   int failed = run::kSuccess;
   bool has_target = true;  // see commands::LoadedPlan
+  std::string from = {};   // the running versions other than the target
+
+  // "2.11.17 → 2.12.15 → 2.14.5"
+  std::string describe_path() const {
+    auto versions = commands::versions_of({.releases = path});
+    if (!from.empty()) versions.insert(versions.begin(), from);
+    return base::join(versions, " → ");
+  }
 };
 
 // Reports the findings of the preflight checks if they prevent the upgrade.
 int report_findings(const commands::Settings& settings,
                     const Options& options,
-                    const plan::Plan& plan,
+                    const Input& input,
                     const findings::Findings& found) {
+  const auto& plan = input.plan;
   const auto blocking = findings::blocking(found, plan.policy.accept);
   if (blocking.empty()) return run::kSuccess;
 
   commands::print_verdict(settings, found, plan.policy.accept);
   const commands::RunSummary rejected{.reason = run::Reason::findings};
-  return write_reports(options, plan.cluster, {.run = rejected, .findings = blocking});
+  return write_reports(options,
+                       plan.cluster,
+                       {.run = rejected, .findings = blocking, .path = input.describe_path()});
 }
 
 // Adds the configs of --config to the cluster. Returns the exit code.
@@ -390,9 +410,10 @@ int read_next_configs(const Options& options, Input& input) {
 int review_snapshot(const commands::Settings& settings, const Options& options, Input& input) {
   if (const int exit_code = read_next_configs(options, input)) return exit_code;
   if (const int exit_code = report_findings(
-          settings, options, input.plan, check_recorded_clients(input.plan, input.cluster)))
+          settings, options, input, check_recorded_clients(input.plan, input.cluster)))
     return exit_code;
   input.path = {input.plan.release};
+  input.from = output::other_releases(input.plan, monitoring_of(input.cluster));
   if (!options.config.empty() && !changes_version(input.plan, input.cluster)) return run::kSuccess;
 
   auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
@@ -404,8 +425,7 @@ int review_snapshot(const commands::Settings& settings, const Options& options, 
       check_snapshot(
           commands::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
 
-  if (const int exit_code = report_findings(settings, options, input.plan, findings))
-    return exit_code;
+  if (const int exit_code = report_findings(settings, options, input, findings)) return exit_code;
   if (settings.output == output::Output::text) output::print_line(to_line(findings.back()));
   return run::kSuccess;
 }
@@ -428,10 +448,11 @@ Input read_running_cluster(const commands::Settings& settings, const Options& op
   if (options.config.empty()) {
     const auto review = commands::review_cluster(session, input.playbook);
     input.path = review.path.releases;
+    input.from = output::other_releases(input.plan, review.now);
     input.short_outages = review.preview.steps.short_outages;
     input.failed = output::fail_if_interrupted(settings.output);
     if (input.failed != run::kSuccess) return input;
-    input.failed = report_findings(settings, options, review.plan, review.findings);
+    input.failed = report_findings(settings, options, input, review.findings);
     if (input.failed != run::kSuccess) return input;
   }
 
@@ -505,7 +526,7 @@ int prepare_and_rehearse(const commands::Settings& settings, const Options& opti
                                        .download = commands::download_options(),
                                        .directory = (*binaries)->path()});
   if (!releases) return report_start_failure(options, input.plan, releases.error());
-  if (const int exit_code = report_findings(settings, options, input.plan, releases->risks))
+  if (const int exit_code = report_findings(settings, options, input, releases->risks))
     return exit_code;
 
   input.session.reset();  // stops polling the real cluster
@@ -514,12 +535,12 @@ int prepare_and_rehearse(const commands::Settings& settings, const Options& opti
                     .cluster = input.cluster,
                     .releases = *releases,
                     .short_outages = input.short_outages};
-  const auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
+  auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
   if (!verdict) return report_start_failure(options, input.plan, verdict.error());
-  if (verdict->is_refused())
-    return report_findings(settings, options, input.plan, verdict->findings);
+  if (verdict->is_refused()) return report_findings(settings, options, input, verdict->findings);
 
   if (settings.output == output::Output::text) print_verdict(*verdict);
+  verdict->path = input.describe_path();
   return write_reports(options, input.plan.cluster, *verdict);
 }
 
@@ -609,7 +630,10 @@ commands::RehearsalResult rehearse_review(const commands::Session& session,
 }
 
 int rehearse(const commands::Settings& settings, const Options& options) {
-  const int code = prepare_and_rehearse(settings, options);
+  // A rehearsal is the remedy for this risk, and changes only its own sandbox.
+  auto accepting = settings;
+  accepting.accept.add(std::string(rules::kUnknownRelease));
+  const int code = prepare_and_rehearse(accepting, options);
   // An interrupt makes the preparation fail. Report that as an interruption, not a refusal.
   const bool interrupted = code == run::kRefused && settings.graceful().stop_requested();
   return interrupted ? int{run::kPaused} : code;

@@ -21,13 +21,16 @@ std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
     advice.defects = defect.what;
 
   advice.advisories = advisories_of(rules, advice.running);
-  if (!advice.advisories.empty())
+  for (const auto* advisory : advice.advisories) {
+    if (!has_fix(rules, *advisory, *running.rbegin())) advice.unfixed.push_back(advisory);
+  }
+  if (advice.advisories.size() > advice.unfixed.size())
     advice.smallest_fix = first_release_without_advisories(rules, facts);
 
   std::vector<nats::Version> supported;
   for (const auto& series : rules.series) {
     if (series.is_supported && series_number(series.last) >= series_number(*running.rbegin()))
-      supported.push_back(series.last);
+      supported.push_back(last_known_release(rules, series));
   }
   std::stable_partition(supported.begin(), supported.end(), [&](const nats::Version& release) {
     return !is_exposed(rules, facts, release);

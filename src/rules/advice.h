@@ -22,8 +22,9 @@ struct Advice {
   // supported one. A release with a bug that affects this cluster is skipped if a later minor
   // version is unaffected.
   std::optional<nats::Version> recommended = {};
-  // The smallest upgrade that closes all of `advisories`; unset if there are none, or no such release.
+  // The smallest upgrade that closes all of `advisories` but `unfixed`; unset if there is none.
   std::optional<nats::Version> smallest_fix = {};
+  std::vector<const Advisory*> unfixed = {};  // those of `advisories` that no known release closes
 };
 
 // Returns upgrade advice for the oldest version running in the cluster, or nullopt if no server is

@@ -15,7 +15,7 @@ namespace {
 using nats::Version;
 
 auto rank_of_severity(const Advisory* advisory) {
-  constexpr std::array<std::string_view, 3> kSeverities = {"critical", "high", "medium"};
+  constexpr std::array<std::string_view, 4> kSeverities = {"critical", "high", "medium", "low"};
   return std::ranges::find(kSeverities, advisory->severity) - kSeverities.begin();
 }
 
@@ -31,19 +31,28 @@ Advisories select_advisories(const Rules& rules, const Predicate& is_selected) {
 
 // Oldest first. Patch numbers have no gaps.
 std::vector<Version> releases_of_catalog(const Rules& rules) {
-  std::vector<Version> releases;
-  for (const auto& series : rules.series) {
-    for (int patch = 0; patch <= series.last.patch; ++patch)
-      releases.push_back({series.last.major, series.last.minor, patch});
+  auto last_patches = rules.fixes;
+  for (const auto& series : rules.series)
+    last_patches.push_back(series.last);
+  std::set<Version> releases;
+  for (const auto& last : last_patches) {
+    if (series_number(last) < series_number(rules.series.front().last)) continue;
+    for (int patch = 0; patch <= last.patch; ++patch)
+      releases.insert({last.major, last.minor, patch});
   }
-  return releases;
+  return {releases.begin(), releases.end()};
 }
 
 }  // namespace
 
+bool has_name(const Advisory& advisory, std::string_view name) {
+  const auto is_name = [&](const auto& own) { return base::equals_ignoring_case(own, name); };
+  return is_name(advisory.id) || std::ranges::any_of(advisory.aliases, is_name);
+}
+
 const Advisory* find_advisory(const Rules& rules, std::string_view id) {
-  const auto found = select_advisories(
-      rules, [&](const Advisory& one) { return base::lower(one.id) == base::lower(id); });
+  const auto found =
+      select_advisories(rules, [&](const Advisory& one) { return has_name(one, id); });
   return found.empty() ? nullptr : found.front();
 }
 
@@ -86,10 +95,28 @@ std::vector<AffectedReleases> affected_releases(const Rules& rules, const Adviso
   return spans;
 }
 
+Version last_known_release(const Rules& rules, const Series& series) {
+  auto last = series.last;
+  for (const auto& fix : rules.fixes) {
+    if (series_number(fix) == series_number(last)) last = std::max(last, fix);
+  }
+  return last;
+}
+
+bool has_fix(const Rules& rules, const Advisory& advisory, const Version& version) {
+  return std::ranges::any_of(releases_of_catalog(rules), [&](const Version& release) {
+    return release >= version && !advisory.affects.contains(release);
+  });
+}
+
 std::optional<Version> first_release_without_advisories(const Rules& rules, const Facts& facts) {
   const auto running = running_releases(facts);
   for (const auto& release : releases_of_catalog(rules)) {
-    if (!running.empty() && release >= *running.rbegin() && advisories_of(rules, release).empty() &&
+    if (running.empty() || release < *running.rbegin()) continue;
+    const auto is_avoidable = [&](const Advisory* one) {
+      return has_fix(rules, *one, *running.rbegin());
+    };
+    if (std::ranges::none_of(advisories_of(rules, release), is_avoidable) &&
         !is_exposed(rules, facts, release))
       return release;
   }

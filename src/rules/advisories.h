@@ -15,7 +15,10 @@ namespace rules {
 
 using Advisories = std::vector<const Advisory*>;
 
-// Ignores case. Returns nullptr for an unknown ID.
+// Returns whether `name` is the advisory's ID or one of its aliases. Ignores case.
+bool has_name(const Advisory& advisory, std::string_view name);
+
+// Returns nullptr for an unknown ID.
 const Advisory* find_advisory(const Rules& rules, std::string_view id);
 
 Advisories advisories_of(const Rules& rules, const nats::Version& version);
@@ -40,8 +43,15 @@ struct AffectedReleases {
 
 std::vector<AffectedReleases> affected_releases(const Rules& rules, const Advisory& advisory);
 
-// Returns the oldest release that has no advisory, is no downgrade for any server, and has no known
-// bug that affects this cluster.
+// Returns the last patch release of the series that the catalog has reviewed, or that fixes an
+// advisory.
+nats::Version last_known_release(const Rules& rules, const Series& series);
+
+// Returns whether `version` or a later known release is unaffected by the advisory.
+bool has_fix(const Rules& rules, const Advisory& advisory, const nats::Version& version);
+
+// Returns the oldest release that has no advisory with a fix, is no downgrade for any server, and has
+// no known bug that affects this cluster.
 std::optional<nats::Version> first_release_without_advisories(const Rules& rules,
                                                               const Facts& facts);
 

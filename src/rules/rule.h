@@ -24,6 +24,11 @@ class Range {
 
   bool contains(const nats::Version& version) const;
 
+  // Extends the range by the versions of `other`. Both must come from parse().
+  void add(const Range& other) {
+    sides_.insert(sides_.end(), other.sides_.begin(), other.sides_.end());
+  }
+
  private:
   enum class Comparison { less, at_most, equal, at_least, more };
 
@@ -88,9 +93,10 @@ struct Series {
 
 struct Advisory {
   std::string id;
-  std::string severity;  // "critical", "high", "medium" or "unrated"
+  std::string severity;  // "critical", "high", "medium", "low" or "unrated"
   Range affects;
-  std::string what;  // a short description of the vulnerability
+  std::string what;                       // a short description of the vulnerability
+  std::vector<std::string> aliases = {};  // its IDs in other databases
 };
 
 // A rule that states whether a change to particular config keys can be applied by a reload or
@@ -109,6 +115,7 @@ struct Rules {
   std::string reviewed;              // the date of the last review: "2026-12-27"
   std::vector<Series> series;        // oldest first
   std::vector<Advisory> advisories;  // oldest first
+  std::vector<nats::Version> fixes;  // the releases that an OSV file names as fixes
   std::vector<Incompatibility> incompatibilities;
   std::vector<Milestone> milestones;    // oldest first
   std::vector<ReloadRule> reload_keys;  // the first match applies
@@ -123,6 +130,7 @@ struct Rules {
 
 // The IDs of the rules that other code refers to.
 inline constexpr std::string_view kDefectiveRelease = "defective-release";
+inline constexpr std::string_view kUnknownRelease = "unknown-release";
 inline constexpr std::string_view kSeriesSkipped = "series-skipped";
 
 // Returns the major and minor numbers of `version`, for example {2, 12} for 2.12.3.

@@ -704,7 +704,7 @@ incompatibilities:
       that a late patch of an older series has. Only high and critical advisories raise this risk.
       `natsctl explain` with an advisory's ID shows the affected and the fixed versions. A downgrade or a
       rollback is a deliberate return, so its overview only counts the advisories that it adds.
-    source: the advisories in natsctl's rules.yaml
+    source: the advisories in natsctl's rules.yaml, and in the file of --advisories
     rules:
       - kind: upgrade
         when: { advisories: added }

@@ -19,6 +19,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/consumer_recovery.h"
+#include "run/deadline.h"
 #include "run/next_steps.h"
 #include "run/recovery_options.h"
 #include "run/rollback_checks.h"
@@ -486,8 +487,8 @@ Result<void> Execution::record_approval(const std::string& node, const std::stri
 }
 
 bool Execution::is_stop_requested() const {
-  const bool is_late = options.deadline && context.clock.now() >= *options.deadline;
-  return is_late || options.graceful.stop_requested() ||
+  return is_past_deadline(*this) || !describe_lack_of_time(*this).empty() ||
+         options.graceful.stop_requested() ||
          (options.pending_request && options.pending_request());
 }
 

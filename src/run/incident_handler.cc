@@ -10,6 +10,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
+#include "run/deadline.h"
 #include "run/drift.h"
 #include "run/next_steps.h"
 #include "run/recovery.h"
@@ -201,7 +202,7 @@ Result<EarlyOutcome> IncidentHandler::settle_nodes(Intent intent, const std::str
 
 Result<Outcome> IncidentHandler::interrupt() {
   const auto& options = run_.options;
-  const bool is_late = options.deadline && run_.context.clock.now() >= *options.deadline;
+  const bool is_late = is_past_deadline(run_);
   const auto node = run_.state().node_in_progress();
   const auto request = options.pending_request ? options.pending_request() : std::nullopt;
   if (request && node.empty() && !is_late && !options.signal.stop_requested()) {
@@ -209,6 +210,10 @@ Result<Outcome> IncidentHandler::interrupt() {
     TRY(record(*request));
     return Outcome::paused(Reason::paused, "paused on request");
   }
+  const bool is_signal = options.signal.stop_requested() || options.immediate.stop_requested();
+  const auto lack_of_time = is_late || is_signal ? "" : describe_lack_of_time(run_);
+  if ((is_late || !lack_of_time.empty()) && !is_signal) TRY(clean_up_for_deadline(run_));
+  if (!lack_of_time.empty()) return Outcome::paused(Reason::deadline_exceeded, lack_of_time);
   const auto where =
       node.empty() ? std::string("at a safe point") : fmt::format("while upgrading {}", node);
   return Outcome::paused(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_store.h"
 
+#include "base/digest.h"
 #include "base/environment.h"
 #include "base/searchable_directory.h"
 #include "base/text.h"
@@ -57,11 +58,6 @@ std::pair<std::string, std::string> read_two_lines(const fs::path& file) {
   if (!text) return {};
   const auto lines = base::split(*text, '\n');
   return {lines[0], lines.size() > 1 ? lines[1] : ""};
-}
-
-RunStore::Holder read_holder(const fs::path& directory) {
-  const auto [description, run] = read_two_lines(directory / "lock.run");
-  return {.description = description, .run = run};
 }
 
 }  // namespace
@@ -126,42 +122,48 @@ Result<std::string> RunStore::find(const std::string& id) const {
           "the run ID '{}' is ambiguous: it matches both {} and {}", id, matches[0], matches[1]));
 }
 
-Result<base::FileLock> RunStore::lock(const Holder& holder) const {
+fs::path RunStore::lock_of(const std::string& cluster) const {
+  return directory_ / "locks" / base::sha256(cluster).substr(0, 16);
+}
+
+Result<StateLock> RunStore::lock(const std::string& cluster, const LockHolder& holder) const {
   TRY(base::create_searchable_directory(directory_));  // it may hold the nodes' binaries
-  auto lock = base::FileLock::take(directory_ / "lock");
-  if (!lock) {
-    if (lock.error().code != ErrorCode::refused) return lock;
-    const auto held_by = read_holder(directory_);
-    return Error(
-        lock.error().code,
-        fmt::format("{} is held by {}; this lock covers the whole state directory, so to work on "
-                    "another cluster at the same time, pass a different --state-dir",
-                    (directory_ / "lock").string(),
-                    held_by.description.empty() ? "another natsctl process" : held_by.description));
-  }
-
-  // A run must be resumable with a full disk. If the name cannot be written, remove the outdated
-  // one.
-  if (const auto named = name_holder(holder); !named) {
-    std::error_code failure;
-    fs::remove(directory_ / "lock.run", failure);
-  }
-  return lock;
+  TRY(base::create_directory(lock_of(cluster).parent_path()));
+  auto lock = StateLock::take(lock_of(cluster), holder);
+  if (lock || lock.error().code != ErrorCode::refused) return lock;
+  return Error(ErrorCode::refused, "this cluster's lock is held by " + lock.error().what);
 }
 
-Result<void> RunStore::name_holder(const Holder& holder) const {
-  return base::write_file(directory_ / "lock.run", holder.description + "\n" + holder.run + "\n");
+std::vector<LockHolder> RunStore::holders() const {
+  std::vector<LockHolder> found;
+  std::error_code failure;
+  for (const auto& entry : fs::directory_iterator(directory_ / "locks", failure)) {
+    if (auto holder = StateLock::holder_of(entry.path())) found.push_back(*std::move(holder));
+  }
+  return found;
 }
 
-std::optional<RunStore::Holder> RunStore::holder() const {
-  const auto lock = base::FileLock::take(directory_ / "lock");
-  if (lock || lock.error().code != ErrorCode::refused) return std::nullopt;
-  return read_holder(directory_);
+std::optional<LockHolder> RunStore::holder_of_cluster(const std::string& cluster) const {
+  return StateLock::holder_of(lock_of(cluster));
+}
+
+std::optional<LockHolder> RunStore::holder_of_run(const std::string& run) const {
+  const auto all = holders();
+  const auto found = std::ranges::find(all, run, &LockHolder::run);
+  return found == all.end() ? std::nullopt : std::optional(*found);
+}
+
+std::vector<std::string> RunStore::active_runs() const {
+  std::vector<std::string> active;
+  for (const auto& holder : holders()) {
+    if (!holder.run.empty()) active.push_back(holder.run);
+  }
+  std::ranges::sort(active);
+  return active;
 }
 
 bool RunStore::is_active(const std::string& run) const {
-  const auto held_by = holder();
-  return held_by && held_by->run == run;
+  return holder_of_run(run).has_value();
 }
 
 Result<void> RunStore::write_request(const std::string& run,

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "run/run_state.h"
+#include "run/state_lock.h"
 
 #include <cstdint>
 #include <filesystem>
@@ -12,11 +13,10 @@
 #include <string>
 #include <vector>
 
-// Manages the state directory: a directory per run, and the state lock, which allows one run at a
-// time.
+// Manages the state directory: a directory per run, and a state lock per cluster. Runs on different
+// clusters can share it.
 //
-//   STATE/lock             held by the natsctl process that changes the cluster; released when the
-//                          process exits for any reason
+//   STATE/locks/CLUSTER    held by the natsctl process that changes that cluster (state_lock.h)
 //   STATE/runs/20261123-071530-demo-5c0f1e/
 //           journal.jsonl
 //           plan.yaml      the plan at the start of the run
@@ -60,24 +60,22 @@ class RunStore {
 
   fs::path report_of(const std::string& run) const { return run_directory(run) / "report.html"; }
 
-  // The natsctl process that holds the lock on the state directory.
-  struct Holder {
-    std::string description;  // "natsctl upgrade, process 4711"
-    std::string run;          // the run being executed; empty if not known yet
-  };
+  // Takes the state lock of a cluster. `cluster` is any text that identifies it. If another process
+  // holds the lock, fails with ErrorCode::refused and identifies that process.
+  base::Result<StateLock> lock(const std::string& cluster, const LockHolder& holder) const;
 
-  // Locks the state directory. If another process holds the lock, fails with ErrorCode::refused and
-  // identifies that process.
-  base::Result<base::FileLock> lock(const Holder& holder) const;
+  // Return the process that has locked the cluster, or that executes the run.
+  std::optional<LockHolder> holder_of_cluster(const std::string& cluster) const;
+  std::optional<LockHolder> holder_of_run(const std::string& run) const;
 
-  // Updates the lock holder's description. The holder calls this once its run ID is known.
-  base::Result<void> name_holder(const Holder& holder) const;
-
-  // Returns the process that has locked the state directory, or nullopt if the lock is free.
-  std::optional<Holder> holder() const;
+  // Returns the runs that a process is executing, oldest first.
+  std::vector<std::string> active_runs() const;
 
   // Returns whether a natsctl process is executing the run.
   bool is_active(const std::string& run) const;
+
+  // Like is_active(), but also true while any process is about to start or resume a run.
+  bool may_be_active(const std::string& run) const { return holder_of_run({}) || is_active(run); }
 
   // These methods pass control requests and approvals to an active run through files in its
   // directory. A new request replaces the previous one. Approvals use a separate file, so they
@@ -95,6 +93,9 @@ class RunStore {
   void clear_request(const std::string& run) const;  // also clears a pending approval
 
  private:
+  fs::path lock_of(const std::string& cluster) const;
+  std::vector<LockHolder> holders() const;
+
   fs::path directory_;
 };
 

@@ -15,6 +15,7 @@
 #include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
 #include "run/approval.h"
+#include "run/deadline.h"
 #include "run/ending.h"
 
 #include <algorithm>
@@ -200,6 +201,9 @@ StepResult Runner::execute(const Step& step) {
   if (changes_member && phase == NodePhase::pending) {
     TRY(run_.run_with_retries(
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
+    // The wait for the other servers may have used up the window.
+    if (auto lack = describe_lack_of_time(run_); !lack.empty())
+      return Error(ErrorCode::canceled, std::move(lack));
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
     TRY(check_config(step.node));  // a command may have edited the config (I5)

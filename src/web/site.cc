@@ -36,8 +36,6 @@ base::Result<void> update_page_state(PageState& page,
     return !events.empty();
   };
   const bool has_changed = TRY(read());
-  // Probing the state lock briefly acquires it, which could make `natsctl resume` fail. Probe it
-  // only if there are new events or the run was active.
   const bool may_be_active = has_changed || page.is_active;
   page.is_active = !page.state().reason && may_be_active && store.is_active(run);
   // The process may have written its last event and exited since the first read.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Upgrades, downgrades, restarts and host maintenance, which all change one member at a time.
+#include "base/first_few.h"
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
 #include "commands/advisory_text.h"
 #include "commands/operations/operation.h"
+#include "commands/partial_upgrade.h"
 #include "commands/previous_run.h"
 #include "commands/unfinished_run.h"
 #include "output/console.h"
@@ -32,6 +34,20 @@ std::vector<std::string> host_changes(const Session& session, const Review& revi
   return platform::collect_sentences(nodes, [&](const plan::Node& node) {
     return session.executors.at(node.name)->describe_change(review.plan.release_of(node));
   });
+}
+
+plan::Plan selected_part(const plan::Plan& plan) {
+  auto part = plan;
+  std::erase_if(part.nodes, [&](const plan::Node& node) { return !plan.is_selected(node.name); });
+  return part;
+}
+
+// Names what an upgrade changes: the cluster, or the selected servers.
+std::string name_of_upgraded_part(const Review& review) {
+  constexpr std::size_t kMaxSelectedServers = 4;
+  return servers_left_behind(review).empty()
+             ? name_of_cluster(review.plan)
+             : base::first_few(review.plan.only, kMaxSelectedServers);
 }
 
 class RollingChange final : public Operation {
@@ -66,7 +82,7 @@ class RollingChange final : public Operation {
     const auto& steps = review.preview.steps;
     if (review.predecessor || review.path.releases.size() > 1 ||
         playbook::release_change_of(steps) == playbook::ReleaseChange::none ||
-        !output::other_releases(plan, review.now).empty() ||
+        !output::other_releases(selected_part(plan), review.now).empty() ||
         std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); }))
       return std::nullopt;
     // Only a run can verify that the problem of a failed upgrade, such as a missing client, is gone.
@@ -74,7 +90,9 @@ class RollingChange final : public Operation {
     if (previous && !previous->succeeded() && previous->release == plan.release.version)
       return std::nullopt;
     return fmt::format("Nothing to do: every server{} already runs {}.",
-                       plan.excluded_servers.empty() ? "" : " in the plan",
+                       !plan.only.empty()              ? " that is selected"
+                       : plan.excluded_servers.empty() ? ""
+                                                       : " in the plan",
                        plan.release.version);
   }
 
@@ -84,6 +102,7 @@ class RollingChange final : public Operation {
     for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
       on_hosts.push_back("no temporary node: " + note.what.substr(0, note.what.size() - 1));
     const auto strict = findings::with_id(review.findings, checks::kStrictApi.id);
+    const auto mixed = findings::with_id(review.findings, kPartialUpgrade.id);
     // Unlike the preview, the checks know to which accounts the run will have access.
     const output::RunDetails details{
         .releases = versions_of(review.path),
@@ -101,7 +120,9 @@ class RollingChange final : public Operation {
            output::overview_of_run(
                review.plan, review.preview, review.now, details, settings.terminal()) +
            output::overview_row(
-               "security", describe_advisory_change(review.advisories()), settings.terminal());
+               "security", describe_advisory_change(review.advisories()), settings.terminal()) +
+           output::overview_row(
+               "mixed", mixed.empty() ? "" : mixed.front().what, settings.terminal());
   }
 
   std::string question(const Review& review) const override {
@@ -114,20 +135,21 @@ class RollingChange final : public Operation {
     }
     return fmt::format("{} {} to {}",
                        output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
-                       cluster,
+                       name_of_upgraded_part(review),
                        review.path.releases.back().version);
   }
 
   std::string result(const Review& review) const override {
     const auto& plan = review.plan;
-    const auto cluster = name_of_cluster(plan);
+    const auto cluster = name_of_upgraded_part(review);
     const bool are_several = cluster.find(", ") != std::string::npos;
     auto text =
         fmt::format("{} {} {}", cluster, are_several ? "run" : "runs", plan.release.version);
-    if (const auto other = output::other_releases(plan, review.now); !other.empty())
+    if (const auto other = output::other_releases(selected_part(plan), review.now); !other.empty())
       text += " (was " + other + ")";
     if (const auto& path = review.path.releases; path.size() > 1)
       text += ", as a step toward " + path.back().version;
+    if (!servers_left_behind(review).empty()) text += "; " + describe_servers_left_behind(review);
     if (plan.excluded_servers.empty()) return text;
     return fmt::format(
         "{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));

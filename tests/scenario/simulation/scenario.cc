@@ -56,6 +56,7 @@ Scenario::Scenario() : variables_(prefer_memory()) {
   for (const auto* name : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"})
     variables_.emplace_back(name, directory_ / "home");
   for (const auto* name : {"NATSCTL_ACCEPT",
+                           "NATSCTL_ADVISORIES",
                            "NATSCTL_NOTIFY",
                            "NATSCTL_RELEASE_MIRROR",
                            "NATS_CONTEXT",
@@ -351,7 +352,7 @@ void Scenario::check_end(const Words& command, int changes) {
     if (host.is_temporary) {
       CHECK_MESSAGE((!host.server || last_.output.find("is still running") != std::string::npos),
                     "I16");
-    } else if (host.is_in_plan && has_any(command, "upgrade")) {
+    } else if (host.is_in_plan && has_any(command, "upgrade") && !has_any(command, "--only")) {
       versions.insert(host.is_in_cluster() ? host.server->varz.version : "down");
     }
   }

@@ -242,6 +242,26 @@ TEST_SUITE("e2e: rehearse") {
     }
   }
 
+  TEST_CASE("a release that the catalog does not know is rehearsed without accepting a risk") {
+    const Testbed testbed;
+    testbed.up();
+    const auto next = Release::broker_next();
+    const auto unknown = base::replace_all(next.version, "2.10.", "2.99.");
+    const auto binary = testbed.file(
+        "future", base::replace_all(base::read_or_empty(next.binary), next.version, unknown));
+    std::filesystem::permissions(binary, std::filesystem::perms::owner_all);
+    std::vector<std::string> words = {"check", testbed.plan(), "--to", unknown, "--binary", binary};
+    CHECK(testbed.natsctl(words).has("risk  unknown-release"));
+
+    words.front() = "rehearse";
+    words.insert(words.end(), {"--summary", testbed.path("summary.md")});
+    const auto result = testbed.natsctl(words);
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+    const auto summary = base::read_or_empty(testbed.path("summary.md"));
+    CHECK(summary.find(Release::broker().version + " → " + unknown) != std::string::npos);
+    CHECK(summary.find("the known problems of 2.99") != std::string::npos);
+  }
+
   TEST_CASE("slow: a short plan and a snapshot are enough to rehearse a config change") {
     TestbedOptions setup;
     setup.from = Release::real("2.10");

@@ -195,6 +195,8 @@ TEST_SUITE("manual") {
         {"--accept",
          kRuns +
              " check rollback abort rehearse drill add-temp-node remove-temp-node drain rebalance"},
+        {"--advisories", "check upgrade status explain"},
+        {"--only", "upgrade restart"},
         {"--config", "rehearse reload"},
         {"--snapshot", "rehearse discover"},
         {"--junit", "rehearse report"},

@@ -29,12 +29,19 @@ TEST_SUITE("playbook: script merger") {
     CHECK(merger.merge(
               {{0, "ssh h1 'grep -A 1 A /etc/A.conf'"}, {1, "ssh h2 'grep -A 1 B /etc/B.conf'"}}) ==
           R"(ssh $HOST "grep -A 1 $NODE $CONFIG")");
-    CHECK(merger.merge({{0, "kill 17"}, {1, "kill 4"}}) == "kill $VALUE1");
+    CHECK(merger.merge({{0, "kill 17"}, {1, "kill 4"}}) == "kill $KILL_ARG");
     using Rows = std::vector<std::vector<std::string>>;
-    CHECK(merger.table() == Rows{{"NODE", "HOST", "CONFIG", "VALUE1"},
+    CHECK(merger.table() == Rows{{"NODE", "HOST", "CONFIG", "KILL_ARG"},
                                  {"A", "h1", "/etc/A.conf", "17"},
                                  {"B", "h2", "/etc/B.conf", "4"},
                                  {"C", "h3", "-", "-"}});
+  }
+
+  TEST_CASE("an unknown value is named after its option, and each name is used once") {
+    auto merger = three_servers();
+    CHECK(merger.merge(
+              {{0, "x --store-dir=a1 --store-dir 3"}, {1, "x --store-dir=b1 --store-dir 4"}}) ==
+          "x --store-dir=$STORE_DIR_ARG --store-dir $STORE_DIR_ARG2");
   }
 
   TEST_CASE("a server with other commands, or with none, gets a branch") {

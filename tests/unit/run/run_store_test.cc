@@ -51,25 +51,40 @@ TEST_CASE_FIXTURE(StoreFixture,
 
 TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error names its holder") {
   {
-    const auto mine = store_.lock({.description = "natsctl upgrade", .run = "run-1"});
+    const auto mine = store_.lock("shop", {.description = "natsctl upgrade", .run = "run-1"});
     REQUIRE(mine);
-    const auto other = store_.lock({.description = "natsctl resume", .run = "run-2"});
+    const auto other = store_.lock("shop", {.description = "natsctl resume", .run = "run-2"});
     REQUIRE_FALSE(other);
     CHECK(other.error().code == base::ErrorCode::refused);
     CHECK(other.error().what.find("natsctl upgrade") != std::string::npos);
-    REQUIRE(store_.holder());
-    CHECK(store_.holder()->run == "run-1");
+    CHECK(store_.holder_of_cluster("shop").value().run == "run-1");
   }
-  CHECK_FALSE(store_.holder());
-  CHECK(store_.lock({.description = "natsctl resume", .run = "run-2"}));
+  CHECK_FALSE(store_.holder_of_cluster("shop"));
+  CHECK_FALSE(store_.is_active("run-1"));
+  CHECK(store_.lock("shop", {.description = "natsctl resume", .run = "run-2"}));
+}
+
+TEST_CASE_FIXTURE(StoreFixture, "runs on different clusters are active at the same time") {
+  const auto shop =
+      store_.lock("shop", {.description = "natsctl upgrade", .run = "run-with-a-long-id"});
+  const auto bank = store_.lock("bank", {.description = "natsctl restart", .run = "run-2"});
+  REQUIRE(shop);
+  REQUIRE(bank);
+  REQUIRE(shop->name_holder({.description = "natsctl upgrade", .run = "run-1"}));
+  CHECK(store_.active_runs() == std::vector<std::string>{"run-1", "run-2"});
+  CHECK(store_.holder_of_run("run-2").value().description == "natsctl restart");
+  CHECK_FALSE(store_.is_active("run-3"));
 }
 
 TEST_CASE_FIXTURE(StoreFixture, "an unusable lock file is not blamed on another process") {
-  std::filesystem::create_directories(store_.run_directory("run-1").parent_path().parent_path() /
-                                      "lock");
-  const auto lock = store_.lock({.description = "natsctl upgrade", .run = "run-1"});
+  REQUIRE(store_.lock("shop", {}));
+  const auto file = std::filesystem::directory_iterator(dir_ / "locks")->path();
+  std::filesystem::remove(file);
+  std::filesystem::create_directory(file);
+  const auto lock = store_.lock("shop", {.description = "natsctl upgrade", .run = "run-1"});
   REQUIRE_FALSE(lock);
-  CHECK(lock.error().what.find("Is a directory") != std::string::npos);
+  CHECK(lock.error().code == base::ErrorCode::io);
+  CHECK(lock.error().what.find("is a directory") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(StoreFixture, "a control request is stored, read and cleared") {

@@ -31,7 +31,7 @@ struct SiteFixture {
   base::Clock* const clock = &base::current_clock();
   run::RunStore store{dir / "state"};
   std::string id = *store.add("fleet", clock->wall());
-  std::optional<base::FileLock> lock = *store.lock({"natsctl upgrade", id});
+  std::optional<run::StateLock> lock = *store.lock("fleet", {"natsctl upgrade", id});
   run::Journal journal = *run::Journal::create(store.journal_of(id), id, *clock);
   int port = support::free_port();
   std::unique_ptr<web::Site> site;
@@ -219,7 +219,7 @@ TEST_CASE_FIXTURE(SiteFixture,
   reader.line_with(R"("status":"running")");
   lock.reset();
   reader.line_with(R"("status":"killed")");
-  lock = *store.lock({"natsctl resume", id});
+  lock = *store.lock("fleet", {"natsctl resume", id});
   REQUIRE(journal.append({.data = run::RunResumed{.by = "bob@desk"}}));
   CHECK(names(reader.line_with("bob@desk"), R"("status":"running")"));
 }

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands/window.h"
+
+#include "base/text.h"
+#include "base/values.h"
+#include "output/overview.h"
+#include "playbook/render.h"
+#include "run/pace.h"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+
+#include <fmt/core.h>
+
+namespace commands {
+
+namespace {
+
+// For this long after a time of day, it means the past and not tomorrow.
+constexpr auto kLateStart = std::chrono::hours(6);
+
+const findings::Kind kDeadlineTooShort(
+    {.id = "deadline-too-short",
+     .severity = findings::Severity::risk,
+     .why = "The cluster would be left on an intermediate version.",
+     .explanation =
+         "An upgrade through intermediate versions waits three minutes after reaching 2.11, and "
+         "again after reaching 2.12, so that the servers can compact their Raft logs. At the "
+         "deadline, the upgrade pauses at a safe point, and `natsctl resume` continues it."});
+
+std::tm to_local_time(base::WallTime time) {
+  const std::time_t seconds =
+      std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
+  std::tm local{};
+  ::localtime_r(&seconds, &local);
+  return local;
+}
+
+// Returns the time of day in `clock`, so many days after today.
+base::WallTime on_day(const std::tm& clock, int days) {
+  auto local = to_local_time(base::wall_now());
+  local.tm_mday += days;
+  local.tm_hour = clock.tm_hour;
+  local.tm_min = clock.tm_min;
+  local.tm_sec = clock.tm_sec;
+  local.tm_isdst = -1;  // daylight saving time may change tonight
+  return base::WallTime(std::chrono::seconds(std::mktime(&local)));
+}
+
+std::optional<base::WallTime> read_time_of_day(const std::string& text) {
+  for (const auto* format : {"%H:%M", "%H:%M:%S"}) {
+    std::tm clock{};
+    const auto* end = ::strptime(text.c_str(), format, &clock);
+    if (end == nullptr || *end != '\0') continue;
+    for (const int days : {-1, 0, 1}) {
+      if (on_day(clock, days) + kLateStart > base::wall_now()) return on_day(clock, days);
+    }
+  }
+  return std::nullopt;
+}
+
+// "at 02:00 CET, in 3h", or "in 30m" for a duration.
+std::string describe_deadline(const std::string& deadline, base::nanoseconds left) {
+  const auto end = base::parse_time(deadline);
+  if (!end) return "in " + playbook::format_estimate(left);
+  const auto local = to_local_time(*end);
+  std::array<char, 64> text{};
+  const auto size = std::strftime(text.data(), text.size(), "%H:%M %Z", &local);
+  return fmt::format(
+      "at {}, in {}", std::string_view(text.data(), size), playbook::format_estimate(left));
+}
+
+base::nanoseconds time_of_whole_path(const Review& review) {
+  return review.preview.forecast.total * std::ssize(review.path.releases) + review.path.pauses;
+}
+
+// Of the first hop.
+struct ServersInWindow {
+  std::size_t fitting = 0;
+  std::size_t all = 0;
+};
+
+ServersInWindow count_servers_in_window(const Review& review, base::nanoseconds left) {
+  std::vector<const playbook::Step*> steps;
+  for (const auto& step : review.preview.steps.list)
+    steps.push_back(&step);
+  const auto turns = run::estimate_turns(steps, review.preview.forecast.durations);
+  const auto fits = [&](const run::TurnEstimate& turn) { return turn.duration <= left; };
+  return {static_cast<std::size_t>(std::ranges::count_if(turns, fits)), turns.size()};
+}
+
+}  // namespace
+
+base::Result<std::string> read_deadline(const std::string& text) {
+  if (const auto duration = base::read_duration(text)) return base::format_go_duration(*duration);
+  const auto exact = base::parse_time(text);
+  const auto end = exact ? std::optional(*exact) : read_time_of_day(text);
+  if (!end)
+    return base::Error(base::ErrorCode::invalid,
+                       fmt::format("invalid deadline '{}'; expected a duration like 30m or 1h30m, "
+                                   "or a time of day like 02:00",
+                                   text));
+  if (*end > base::wall_now()) return base::format_time(*end);
+  return base::Error(
+      base::ErrorCode::invalid,
+      fmt::format("{} was {} ago; for a later deadline, pass a duration or a time like {}",
+                  text,
+                  playbook::format_estimate(base::wall_now() - *end),
+                  base::format_time(*end + std::chrono::hours(24))));
+}
+
+std::optional<base::nanoseconds> time_left_until(const std::string& deadline) {
+  if (const auto end = base::parse_time(deadline))
+    return std::max<base::nanoseconds>(*end - base::wall_now(), {});
+  const auto duration = base::parse_duration(deadline);
+  return duration ? std::optional(*duration) : std::nullopt;
+}
+
+std::string overview_of_window(const Review& review,
+                               const std::string& deadline,
+                               const output::Terminal& terminal) {
+  const auto left = time_left_until(deadline);
+  if (!left) return {};
+  const auto [fitting, all] = count_servers_in_window(review, *left);
+  auto text = "ends " + describe_deadline(deadline, *left);
+  if (all > 0) text += fmt::format("; {} of {} should fit", fitting, base::count_of(all, "server"));
+  if (review.path.releases.size() > 1)
+    text += time_of_whole_path(review) <= *left
+                ? ", for each version"
+                : fmt::format(" for {}, but the whole path does not", review.plan.release.version);
+  return output::overview_row("window", text, terminal);
+}
+
+base::Json window_json(const Review& review, const std::string& deadline) {
+  const auto left = time_left_until(deadline);
+  if (!left) return {};
+  const auto [fitting, all] = count_servers_in_window(review, *left);
+  return base::Json::object(
+      {{"ends",
+        base::format_time(std::chrono::round<std::chrono::seconds>(base::wall_now() + *left))},
+       {"servers", std::uint64_t{all}},
+       {"servers_that_fit", std::uint64_t{fitting}},
+       {"path_fits", time_of_whole_path(review) <= *left}});
+}
+
+findings::Findings check_deadline(const Review& review, const std::string& deadline) {
+  const auto left = time_left_until(deadline);
+  const auto needed = time_of_whole_path(review);
+  if (!left || review.path.pauses == base::nanoseconds() || needed <= *left) return {};
+  return {kDeadlineTooShort.at({},
+                               fmt::format("The upgrade takes about {}, but the deadline is in {}.",
+                                           playbook::format_estimate(needed),
+                                           playbook::format_estimate(*left)),
+                               "Set a later --deadline.")};
+}
+
+}  // namespace commands
