@@ -370,8 +370,12 @@ void add_advisories_option(CLI::App& command, std::string& file) {
       ->type_name("FILE");
 }
 
-// Runs the command, with the advisories of `file` or $NATSCTL_ADVISORIES in the catalog.
-int run_with_advisories(const Run& handler, const Globals& globals, std::string file) {
+// Runs the command. If it takes advisories, those of `file` or $NATSCTL_ADVISORIES are in the catalog.
+int run_with_advisories(const Command& command,
+                        const Run& handler,
+                        const Globals& globals,
+                        std::string file) {
+  if (!command.has_advisories_option) return handler(globals);
   const auto* origin = file.empty() ? "NATSCTL_ADVISORIES" : "--advisories";
   if (file.empty()) file = base::environment_variable(origin);
   if (file.empty()) return handler(globals);
@@ -480,10 +484,8 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
 
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);
-  const int exit_code = !is_valid ? run::kUsageError
-                        : definition->has_advisories_option
-                            ? run_with_advisories(handler, globals, advisories)
-                            : handler(globals);
+  const int exit_code =
+      is_valid ? run_with_advisories(*definition, handler, globals, advisories) : run::kUsageError;
   // Input errors were printed individually as text, so add the machine-readable reason here.
   if (exit_code == run::kUsageError && globals.output != output::Output::text &&
       !output::has_printed())

@@ -9,6 +9,7 @@
 #include "config/temp_node_config.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
+#include "platform/platform.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 #include "run/exit_code.h"

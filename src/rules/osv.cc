@@ -34,7 +34,7 @@ using RangeEvent = std::pair<nats::Version, Bound>;
 
 // "0" precedes every version.
 Result<nats::Version> read_osv_version(const Json& json) {
-  const auto version = nats::Version::parse(json.text() == "0" ? "0.0.0" : json.text());
+  auto version = nats::Version::parse(json.text() == "0" ? "0.0.0" : json.text());
   if (version && version->patch <= kMaxPatch) return version;
   return invalid_osv(base::shortened(json.dump(), kMaxSummaryBytes) + " is not a version");
 }
@@ -124,7 +124,8 @@ Advisory make_advisory(const Json& entry, Range affects) {
   names.insert(names.begin(), entry["id"].text());
   for (auto& name : names)
     name = base::printable_line(name);
-  std::ranges::stable_partition(names, [](const auto& name) { return name.starts_with("CVE-"); });
+  std::stable_partition(
+      names.begin(), names.end(), [](const auto& name) { return name.starts_with("CVE-"); });
   return {.id = names.front(),
           .severity = read_osv_severity(entry),
           .affects = std::move(affects),

@@ -23,7 +23,6 @@
 
 namespace run {
 
-using base::Error;
 using base::ErrorCode;
 using base::Result;
 using playbook::Step;
