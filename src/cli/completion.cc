@@ -124,7 +124,7 @@ Completions complete_option_value(CLI::Option& option, const TypedWords& typed) 
     found.has_files = true;
     for (const auto& playbook : playbook::built_in_playbooks())
       found.descriptions[std::string(playbook.name)] = "built-in playbook";
-  } else if (name == "RUN") {
+  } else if (name == "RUN" || (name == "CLUSTER" && typed.command->get_name() == "rollback")) {
     for (const auto& id : run::RunStore(typed.state_directory).runs())
       found.descriptions[id];
   } else if (name == "ID" || name == "--accept") {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The resume, pause, abort and rollback commands: control an existing run.
+// The resume, pause and abort commands: control an existing run.
 #include "cli/command.h"
 #include "commands/control.h"
 
@@ -26,13 +26,6 @@ Command control_command(const std::string& name,
             auto options = add_run_argument(app);
             if (request != run::ControlRequest::pause)
               add_take_over_option(app, options->run_options);
-            if (request == run::ControlRequest::rollback) {
-              app.add_flag(
-                  "-y,--yes", options->yes, "Skip the confirmation; does not accept any risks");
-              app.add_flag("--dry-run",
-                           options->dry_run,
-                           "Check and preview the rollback without running it");
-            }
             return [options, request](const Globals& globals) {
               return commands::send_or_execute(globals, *options, request);
             };
@@ -64,11 +57,6 @@ Command abort_command() {
                          "Abort a run before the next node and remove the temporary node; healthy "
                          "nodes keep their current version",
                          run::ControlRequest::abort);
-}
-
-Command rollback_command() {
-  return control_command(
-      "rollback", "Roll back an upgrade or a config reload", run::ControlRequest::rollback);
 }
 
 }  // namespace cli

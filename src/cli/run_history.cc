@@ -2,6 +2,7 @@
 
 // The runs, report and journal commands: show past runs.
 #include "cli/command.h"
+#include "cli/optional_cluster.h"
 #include "commands/history.h"
 
 #include <memory>
@@ -23,9 +24,15 @@ std::shared_ptr<Options> run_option(CLI::App& app) {
 }  // namespace
 
 Command runs_command() {
-  return {"runs", "List all runs and their results", [](CLI::App&) -> Run {
-            return commands::list_runs;
-          }};
+  return {
+      "runs", "List this machine's runs, or all changes of a cluster", [](CLI::App& app) -> Run {
+        auto cluster = std::make_shared<commands::PlanSource>();
+        add_cluster_options(app, *cluster);
+        return [cluster](const Globals& globals) {
+          return names_cluster(globals, *cluster) ? commands::list_changes(globals, *cluster)
+                                                  : commands::list_runs(globals);
+        };
+      }};
 }
 
 Command report_command() {

@@ -78,7 +78,9 @@ run::RunStarted first_event(const Session& session,
                           .changes = new_run.changes,
                           .steps = new_run.steps,
                           .predecessor = new_run.predecessor,
-                          .paused_run = new_run.paused_run};
+                          .paused_run = new_run.paused_run,
+                          .is_rollback = session.settings.command == run::kRollbackCommand &&
+                                         new_run.command == run::kUpgrade};
   for (const auto& node : plan.nodes)
     started.servers.push_back(node.name);
   for (const auto& [step, duration] : new_run.forecast.durations)

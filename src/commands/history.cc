@@ -5,20 +5,19 @@
 #include "commands/settings.h"
 #include "commands/web_page.h"
 #include "output/console.h"
+#include "output/history_text.h"
 #include "output/reports.h"
 #include "output/run_view.h"
 #include "output/table.h"
-#include "playbook/reload.h"
+#include "run/change_of_run.h"
 #include "run/journal.h"
-#include "run/next_steps.h"
 #include "run/recovery_options.h"
 #include "run/run_state.h"
 #include "run/status.h"
 #include "web/document.h"
 
+#include <limits>
 #include <variant>
-
-#include <fmt/format.h>
 
 namespace commands {
 
@@ -36,29 +35,52 @@ std::variant<Events, int> load_run_events(const Settings& settings, const std::s
   return *std::move(events);
 }
 
-std::vector<std::string> make_row(const run::RunStore& store, const std::string& run) {
+// One run of the state directory.
+struct ListedRun {
+  std::string run;
+  std::string result;                       // for people
+  std::optional<run::RunState> state = {};  // absent if the journal is empty or unreadable
+};
+
+ListedRun list_run(const run::RunStore& store, const std::string& run) {
   const auto events = run::load_journal(store.journal_of(run));
-  if (!events) return {run, "", "", "", events.error().what};
-  if (events->empty()) return {run, "", "", "-", "stopped before its first step"};
+  if (!events) return {run, events.error().what};
+  if (events->empty()) return {run, "stopped before its first step"};
 
   const auto state = run::fold(*events);
-  const auto holder = state.reason ? std::nullopt : store.holder_of_run(run);
+  if (state.reason) return {run, std::string(id_of(*state.reason)), state};
+  const auto holder = store.holder_of_run(run);
   const bool is_running = holder.has_value();
-  const auto status = word_for(status_of(state, is_running)) + ": ";
-  const auto done = fmt::format(
-      "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
-  const bool is_rollback = !playbook::file_source_of(state.steps).restores.empty();
-  const bool only_restarts = state.command == "upgrade" && run::keeps_release(state.steps);
   return {run,
-          is_rollback     ? "rollback"
-          : only_restarts ? state.playbook
-                          : state.command,
-          state.reason && run::is_rolled_back(*state.reason) ? "-" : done,
-          state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
-          state.reason ? std::string(id_of(*state.reason))
-          : is_running ? status + holder->description
-                       : status + "natsctl was killed; resume the run with: " +
-                             run::command_line(state.state_dir, {"resume", run})};
+          word_for(status_of(state, is_running)) + ": " +
+              (is_running ? holder->description
+                          : "natsctl was killed; resume the run with: " +
+                                run::command_line(state.state_dir, {"resume", run})),
+          state};
+}
+
+std::vector<std::string> row_of_run(const ListedRun& listed) {
+  if (!listed.state) return {listed.run, "", "", "", "", listed.result};
+  const auto change = run::change_of(*listed.state);
+  return {listed.run,
+          change.cluster,
+          change.command,
+          output::describe_versions(change),
+          base::join(change.operators, ", "),
+          listed.result};
+}
+
+base::Json json_of_run(const ListedRun& listed) {
+  auto json = base::Json::object({{"run", listed.run}, {"text", listed.result}});
+  if (!listed.state) return json;
+  const auto& state = *listed.state;
+  const auto change = to_json(run::change_of(state));
+  for (const auto& [key, value] : change.fields())
+    json.set(key, value);
+  json.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
+  json.set("steps", std::uint64_t{state.steps.list.size()});
+  json.set("steps_left", std::uint64_t{state.remaining_steps().size()});
+  return json;
 }
 
 int write_report_file(const std::string& file, const std::string& text) {
@@ -72,25 +94,63 @@ int write_report_file(const std::string& file, const std::string& text) {
 int list_runs(const Settings& settings) {
   const auto store = settings.store();
   output::Table table;
-  table.heads = {"RUN", "COMMAND", "STEPS", "EXIT", "RESULT"};
-  for (const auto& run : store.runs())
-    table.rows.push_back(make_row(store, run));
+  table.heads = {"RUN", "CLUSTER", "COMMAND", "VERSIONS", "OPERATOR", "RESULT"};
+  auto list = base::Json::array();
+  for (const auto& run : store.runs()) {
+    const auto listed = list_run(store, run);
+    table.rows.push_back(row_of_run(listed));
+    list.push(json_of_run(listed));
+  }
 
-  if (settings.output == output::Output::text) {
-    const auto terminal = settings.terminal();
-    for (const auto& line : format_table(table, terminal))
-      output::print_line(line);
+  if (settings.output != output::Output::text) {
+    output::print_line(base::Json::object({{"runs", std::move(list)}}).dump_pretty());
     return run::kSuccess;
   }
+  auto terminal = settings.terminal();
+  terminal.width =
+      std::numeric_limits<int>::max();  // a narrow terminal must not cut off the result
+  for (const auto& line : format_table(table, terminal))
+    output::print_line(line);
+  return run::kSuccess;
+}
 
-  auto list = base::Json::array();
-  for (const auto& row : table.rows) {
-    auto json = base::Json::object();
-    for (std::size_t column = 0; column < row.size(); ++column)
-      json.set(table.heads[column], row[column]);
-    list.push(std::move(json));
+OpenedHistory open_history(const Settings& settings, const PlanSource& cluster) {
+  auto loaded = load_plan(settings,
+                          {.locations = cluster.locations,
+                           .search = cluster.search,
+                           .purpose = discover::Purpose::status},
+                          NamedFiles::unchecked);
+  if (!loaded.plan) return {.exit_code = loaded.exit_code};
+  if (!has_required_tools(*loaded.plan)) return {.exit_code = run::kUsageError};
+  auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
+  auto history = run::read_history(session->plan, session->executors);
+  if (const int exit_code = output::fail_if_interrupted(settings.output))
+    return {.exit_code = exit_code};
+  if (!history) {
+    return {.exit_code = output::fail(settings.output,
+                                      run::Reason::not_ready,
+                                      "cannot read the history: " + history.error().what)};
   }
-  output::print_line(base::Json::object({{"runs", std::move(list)}}).dump_pretty());
+  for (const auto& problem : history->problems)
+    output::print_error("the history may be incomplete: " + problem);
+  return {.session = std::move(session), .history = *std::move(history)};
+}
+
+int list_changes(const Settings& settings, const PlanSource& cluster) {
+  const auto [session, exit_code, history] = open_history(settings, cluster);
+  if (!session) return exit_code;
+  if (settings.output != output::Output::text) {
+    auto list = base::Json::array();
+    for (const auto& entry : history.entries)
+      list.push(to_json(entry));
+    output::print_line(
+        base::Json::object({{"changes", std::move(list)}, {"problems", history.problems}})
+            .dump_pretty());
+  } else if (history.entries.empty()) {
+    output::print_line("natsctl has recorded no change on these servers.");
+  } else {
+    output::print(output::history_text(history.entries, settings.terminal()));
+  }
   return run::kSuccess;
 }
 

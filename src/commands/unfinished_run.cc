@@ -84,22 +84,13 @@ std::string as_sentence(std::string text) {
   return text + ".";
 }
 
-cluster::RemedyCommand rollback_command(const run::RunRecord& record) {
-  const auto from = nats::Version::parse(record.release);
-  const auto to = nats::Version::parse(record.previous_release);
-  const auto* playbook = from && to && *from < *to ? "upgrade" : "downgrade";
-  return {"To finish the rollback",
-          {"upgrade", "--to", record.previous_release, "--playbook", playbook}};
-}
-
 std::string how_to_finish_rollback(const run::RunRecord& record) {
   if (record.previous_release.empty())
     return fmt::format(
         "To finish the rollback, ask {} to resume it, or reload the previous config and accept {}.",
         record.user,
         kUnfinishedRollback.id);
-  return fmt::format("To finish the rollback, run natsctl {} for this cluster.",
-                     base::join(rollback_command(record).arguments, " "));
+  return "To finish the rollback, run natsctl rollback with this cluster's plan or location.";
 }
 
 bool finishes_rollback(const run::RunRecord& record,
@@ -178,7 +169,15 @@ std::string how_to_continue(const run::RunRecord& record) {
   if (record.is_rolling_back() || !record.failed_step.empty()) return text;
   if (record.direction == run::Direction::unknown)
     text += " An older natsctl started it, and did not record whether it is being rolled back.";
-  return text + " To complete the original change from any machine, rerun its command.";
+  // The record is untrusted, so only a valid version becomes part of the command.
+  const bool is_downgrade = record.playbook == "downgrade";
+  const auto command = (is_downgrade || record.playbook == playbook::kUpgrade) &&
+                               nats::Version::parse(record.release)
+                           ? fmt::format("run natsctl {} --to {} for this cluster",
+                                         is_downgrade ? "rollback" : "upgrade",
+                                         record.release)
+                           : "repeat the " + record.playbook + " with the same options";
+  return fmt::format("{} To complete the original change from any machine, {}.", text, command);
 }
 
 }  // namespace
@@ -307,7 +306,7 @@ std::vector<cluster::RemedyCommand> rollback_commands(const run::Leases::Status&
   if (!status.obstacle.empty() || !record || !record->is_rolling_back() ||
       record->previous_release.empty())
     return {};
-  return {rollback_command(*record)};
+  return {{"To finish the rollback", {"rollback"}}};
 }
 
 }  // namespace commands

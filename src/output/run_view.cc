@@ -5,6 +5,7 @@
 #include "output/console.h"
 #include "output/event_format.h"
 #include "output/run_summary.h"
+#include "run/change_of_run.h"
 #include "run/control_request.h"
 #include "run/event_clock.h"
 
@@ -168,6 +169,7 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
+  document.set("change", to_json(run::change_of(state)));
 
   const auto summary = summarize(state);
   document.set("impact", base::Json(summary.about(run::Topic::impact)));

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "output/event_format.h"
+#include "output/history_text.h"
 #include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/table.h"
+#include "run/change_of_run.h"
 
 #include <fmt/format.h>
 
@@ -25,8 +27,12 @@ std::string report_header(const RunResult& result, const run::Summary& summary, 
 
   add("run", state.run);
   add("cluster", state.cluster);
-  add("release", state.release);
+  const auto entry = run::change_of(state);
+  add("command", entry.command);
+  add("release", describe_versions(entry));
   add("playbook", state.playbook);
+  for (const auto& fact : facts_of_change(entry))
+    add(fact.label, fact.text);
   add("started", base::format_time(state.started));
   add(state.reason ? "ended" : "as of", base::format_time(state.ended));
   add("duration", base::format_seconds(result.took));
@@ -45,7 +51,6 @@ std::string report_header(const RunResult& result, const run::Summary& summary, 
     add("skipped", skipped.node + ": " + skipped.reason);
   for (const auto& finding : state.findings)
     add(severity_in_run(finding, state), to_line(finding));
-  add("accept", base::join(state.accepted.entries, ", "));
   return text;
 }
 

@@ -33,6 +33,9 @@ class Executor : public ServerControl,
   // Returns the store that keeps records of natsctl runs for this node. The executor owns the
   // store. May return nullptr for a temporary node.
   virtual RecordStore* records() { return nullptr; }
+
+  // Like records(), for Document::history.
+  virtual RecordStore* history() { return nullptr; }
 };
 
 using Executors = std::map<std::string, std::unique_ptr<Executor>>;  // by node name

@@ -13,7 +13,7 @@ namespace platform {
 // including directories owned by other users.
 std::vector<std::filesystem::path> local_record_directories(int port);
 
-// Removes the run record directories for a client port, where permissions allow. Use only for
+// Removes the run records and the history for a client port, where permissions allow. Use only for
 // servers that no longer exist.
 void remove_local_records(int port);
 

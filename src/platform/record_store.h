@@ -7,8 +7,7 @@
 #include <optional>
 #include <string>
 
-// Stores one small, opaque document alongside a server. The document holds the lease and the run
-// record (run/run_record.h).
+// Stores one small, opaque document alongside a server. Each Document has a store of its own.
 //
 // - Its location depends only on the server, not on the plan, the operator or their machine.
 // - It survives a reboot, and can be read and written while the server is down.
@@ -16,6 +15,11 @@
 //
 // A store may be used concurrently with the other operations of its executor.
 namespace platform {
+
+enum class Document {
+  run,      // the lease and the run record (run/leases.h); exists only while a run is unfinished
+  history,  // the past changes (run/cluster_history.h)
+};
 
 struct StoredRecord {
   std::string text;      // at most 200 kB; empty if no record exists

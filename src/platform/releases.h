@@ -48,6 +48,10 @@ class Releases {
   // that version has not been installed with stage().
   virtual base::Result<plan::fs::path> binary_path(const std::string& version) = 0;
 
+  // Returns the SHA-256 of the binary, or the digest of the image, as "sha256:5f0c…". The server must
+  // be running `version`. Returns an empty string if the digest is unknown. Read-only.
+  virtual std::string digest(const std::string& /*version*/) { return {}; }
+
   // Deletes all state that natsctl stores for this node. Returns ErrorCode::refused if the node's
   // server is running.
   virtual base::Result<void> forget() = 0;

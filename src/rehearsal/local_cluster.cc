@@ -12,6 +12,7 @@
 #include "platform/platform.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
+#include "run/cluster_history.h"
 #include "run/exit_code.h"
 
 #include <algorithm>
@@ -230,8 +231,11 @@ Result<void> down(LocalCluster& cluster) {
       note(stop_server(cluster, temp.node));
     }
   }
-  for (const auto& node : cluster.plan.nodes)
+  for (const auto& node : cluster.plan.nodes) {
+    // The next cluster on these ports is another one.
+    static_cast<void>(run::erase_history(*cluster.executors.at(node.name)));
     note(stop_server(cluster, node));
+  }
   if (errors.empty()) return {};
   return Error(ErrorCode::refused, base::join(errors, "; "));
 }

@@ -2,6 +2,7 @@
 #include "release/complete_releases.h"
 
 #include "base/digest.h"
+#include "nats/version.h"
 #include "net/dialer.h"
 #include "net/port_check.h"
 #include "plan/image_reference.h"
@@ -152,6 +153,13 @@ bool is_staged(const platform::Facts& facts, const std::string& version) {
   return std::find(facts.releases.begin(), facts.releases.end(), version) != facts.releases.end();
 }
 
+// Returns whether the plan goes back from the version `running`, and pins no binary.
+bool goes_back_from(const std::string& running, const plan::Plan& plan) {
+  const auto from = nats::Version::parse(running);
+  const auto to = nats::Version::parse(plan.release.version);
+  return from && to && *to < *from && plan.release.sha256.empty();
+}
+
 // Returns whether the temporary node can use the binary of the server on the same host. A node that
 // is already running only needs a binary if it exits.
 bool can_borrow_binary(const plan::Plan& plan,
@@ -162,7 +170,8 @@ bool can_borrow_binary(const plan::Plan& plan,
   const auto* own = now.find(temp.name);
   const auto version = running_version(*neighbor, now);
   // A neighbor that does not respond may be rebooting.
-  return version.empty() || version == plan.release.version || (own && own->varz);
+  return version.empty() || version == plan.release.version || (own && own->varz) ||
+         (plan.policy.playbook == "downgrade" && goes_back_from(version, plan));
 }
 
 // The nodes of one platform.
@@ -284,6 +293,10 @@ findings::Findings complete_releases(plan::Plan& plan,
       own.release.emplace(plan.release).package = package;
       return;
     }
+    // The binary that ran before may be a custom build, and a rollback must not need the network.
+    if (plan.is_member(node.name) && is_staged(*facts, plan.release.version) &&
+        goes_back_from(running_version(node, now), plan))
+      return;
     auto& download = downloads[{facts->os, facts->arch}];
     download.nodes.push_back(&own);
     download.is_needed |= !plan.release.sha256.empty() || !is_staged(*facts, plan.release.version);

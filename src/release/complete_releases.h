@@ -34,8 +34,8 @@ enum class ReleaseFor { all, temp_node };
 // temporary node runs as a process, its binary is copied from a container on the same host.
 // Binaries from remote hosts are never executed locally.
 //
-// Skips nodes that already run the version, can use another node's binary or are already resolved,
-// so repeated calls are cheap. Does not change the cluster. Returns a finding for each required
+// Skips nodes that already run the version, have kept its binary from before an upgrade, can use
+// another node's binary or are already resolved, so repeated calls are cheap. Does not change the cluster. Returns a finding for each required
 // binary or image that cannot be resolved. Unreachable hosts are left for other checks to report.
 findings::Findings complete_releases(plan::Plan& plan,
                                      const cluster::Snapshot& now,

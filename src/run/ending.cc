@@ -232,6 +232,25 @@ std::vector<std::string> clean_up(Execution& run, const Outcome& outcome) {
   return left;
 }
 
+// Releases the lease, and completes the history. Returns what remains for the operator.
+base::Result<std::vector<std::string>> leave_cluster(Execution& run, const Outcome& outcome) {
+  const bool had_record = run.state().is_recorded;
+  const bool had_lease = run.leases.is_held();
+  const auto unreleased = TRY(run.release_lease(outcome));
+  std::vector<std::string> left;
+  if (outcome.is_final && had_record && !unreleased.empty()) {
+    left.push_back(
+        fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
+                    "will show as unfinished until the next run.",
+                    base::join(unreleased, ", "),
+                    base::format_duration(Leases::kDuration)));
+  }
+  if (!outcome.is_recorded) return left;
+  if (had_lease) left.push_back(run.history.finish(outcome.reason, unreleased));
+  if (outcome.reason == Reason::superseded) run.history.follow_successor();
+  return left;
+}
+
 // A request takes effect at a safe point, which the run may not have reached.
 std::string describe_open_request(const Execution& run, const Outcome& outcome) {
   const auto open = run.options.pending_request ? run.options.pending_request() : std::nullopt;
@@ -297,15 +316,8 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
   add_measurements(ending, run, outcome);
 
   // Release the leases first: after the final event no process would release them.
-  const bool had_record = state.is_recorded;
-  const auto unreleased = TRY(run.release_lease(outcome));
-  if (outcome.is_final && had_record && !unreleased.empty()) {
-    ending.follow_ups.push_back(
-        fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
-                    "will show as unfinished until the next run.",
-                    base::join(unreleased, ", "),
-                    base::format_duration(Leases::kDuration)));
-  }
+  auto left = TRY(leave_cluster(run, outcome));
+  std::ranges::move(left, std::back_inserter(ending.follow_ups));
   ending.follow_ups.push_back(describe_open_request(run, outcome));
   std::erase(ending.follow_ups, "");
 

@@ -64,6 +64,12 @@ void map_fields(RunStarted& data, auto&& field) {
   field("controls", data.controls);
   field("predecessor", data.predecessor);
   field("paused_run", data.paused_run);
+  field("is_rollback", data.is_rollback);
+}
+
+void map_fields(HistoryExtended& data, auto&& field) {
+  field("digests", data.digests);
+  field("handover", data.handover);
 }
 
 void map_fields(RecordChanged& data, auto&& field) {
@@ -275,6 +281,8 @@ struct JsonWriter {
 
   static Json write(const RunRecord& value) { return run::to_json(value); }
 
+  static Json write(const HistoryEntry& value) { return run::to_json(value); }
+
   static Json write(const probe::ProbeResult& value) { return value.to_json(); }
 
   static Json write(const actions::ScaledGroups& value) {
@@ -388,6 +396,10 @@ struct JsonReader {
 
   void read(const Json& json, RunRecord& value) {
     assign_or_record_error(record_from_json(json), value);
+  }
+
+  void read(const Json& json, HistoryEntry& value) {
+    assign_or_record_error(history_entry_from_json(json), value);
   }
 
   static void read(const Json& json, findings::Finding& value) {

@@ -16,6 +16,7 @@
 #include "probe/message_ledger.h"
 #include "run/exit_code.h"
 #include "run/failure_policy.h"
+#include "run/history_entry.h"
 #include "run/run_record.h"
 
 #include <cstdint>
@@ -76,6 +77,14 @@ struct RunStarted {
   RunControls controls = {};
   std::optional<RunRecord> predecessor = {};  // unfinished run that this run takes over
   std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
+  bool is_rollback = false;                   // the run undoes an earlier one
+};
+
+// Facts for the run's history entry that no other event has.
+struct HistoryExtended {
+  static constexpr std::string_view kName = "history_extended";
+  std::vector<std::string> digests = {};      // further ones; see HistoryEntry
+  std::optional<HistoryEntry> handover = {};  // the entry as another run of this change has left it
 };
 
 // Logged after natsctl stores its record of the run (run_record.h) in the cluster, and again just
@@ -321,6 +330,7 @@ struct RunFinished {
 };
 
 using EventData = std::variant<RunStarted,
+                               HistoryExtended,
                                RecordChanged,
                                FindingsRecorded,
                                RisksAccepted,

@@ -133,6 +133,7 @@ Result<void> Execution::hold_lease() {
     TRY(for_each_member(context, &platform::Deployment::begin_change));
     has_begun_change_ = true;
   }
+  if (held) history.update();
   return held;
 }
 

@@ -3,6 +3,7 @@
 
 #include "canary/observer.h"
 #include "run/exit_code.h"
+#include "run/history_writer.h"
 #include "run/leases.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
@@ -146,6 +147,7 @@ struct Execution {
   Leases leases;
   ExitWatch exits;
   StepRunner steps;
+  HistoryWriter history{context, recorder};
   // The number of RunState::exits from which the cluster has recovered. Later ones may explain a
   // failure.
   std::size_t handled_exits = recorder.state().exits.size();

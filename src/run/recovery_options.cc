@@ -304,15 +304,14 @@ std::string describe_servers_not_rolled_back(const RunState& state) {
   const bool is_one = staying.size() == 1;
   return fmt::format(
       "The cluster runs mixed versions: {} already ran {} before this run, and {} not rolled back. "
-      "To revert {} too, run natsctl upgrade with --to {}{}.",
+      "To revert {} too, run natsctl {} --to {} for this cluster.",
       base::first_few(staying, kMaxNamedServers),
       state.release,
       is_one ? "was" : "were",
       is_one ? "it" : "them",
-      restored_versions.size() == 1 ? *restored_versions.begin() : "VERSION",
-      playbook::release_change_of(state.steps) == playbook::ReleaseChange::downgrade
-          ? ""
-          : " --playbook downgrade");
+      playbook::release_change_of(state.steps) == playbook::ReleaseChange::downgrade ? "upgrade"
+                                                                                     : "rollback",
+      restored_versions.size() == 1 ? *restored_versions.begin() : "VERSION");
 }
 
 }  // namespace run

@@ -42,7 +42,7 @@ findings::Findings find_obstacles(const plan::Plan& plan,
     return {kRollbackImpossible.at(
         node,
         fmt::format("The previous release {} is not available: {}.", version, binary.error().what),
-        fmt::format("Install it with `natsctl upgrade --to {} --playbook downgrade`.", version))};
+        fmt::format("Install it with `natsctl rollback CLUSTER --to {}`.", version))};
   }
   // Ignore the rules here. The checks report them under their own IDs, for use with --accept.
   auto tolerant = plan;

@@ -45,6 +45,10 @@ Ending with_totals(Ending ending, Ending earlier) {
   return ending;
 }
 
+void add_person(std::vector<std::string>& people, const std::string& person) {
+  if (!person.empty() && !base::contains(people, person)) people.push_back(person);
+}
+
 // Applies the data of one event to the state.
 struct Transition {
   RunState& state;
@@ -63,6 +67,8 @@ struct Transition {
     state.cluster_arguments = started.cluster_arguments;
     state.state_dir = started.state_dir;
     state.user = started.user;
+    add_person(state.operators, started.user);
+    state.is_rollback = started.is_rollback;
     state.controls = started.controls;
     state.steps = started.steps;
     state.started = event.time;
@@ -78,6 +84,11 @@ struct Transition {
           state.find_action(type.undo) != nullptr && !base::contains(state.undo, type.undo))
         state.undo.push_back(type.undo);
     }
+  }
+
+  void operator()(const HistoryExtended& facts) const {
+    state.digests.insert(state.digests.end(), facts.digests.begin(), facts.digests.end());
+    if (facts.handover) state.handover = facts.handover;
   }
 
   void operator()(const RecordChanged& changed) const { state.is_recorded = changed.exists; }
@@ -223,6 +234,7 @@ struct Transition {
 
   void operator()(const RequestReceived& received) const {
     if (received.request == ControlRequest::pause) return;  // RunPaused follows
+    add_person(state.operators, received.by);
     end_waiting();
     state.request = received.request;
     state.request_is_from_elsewhere = received.from_elsewhere;
@@ -236,7 +248,8 @@ struct Transition {
     reopen_node_gates();
   }
 
-  void operator()(const ApprovalGiven&) const {
+  void operator()(const ApprovalGiven& approval) const {
+    add_person(state.approvers, approval.by);
     state.question.reset();
     state.approved.insert(event.node);
   }
@@ -258,6 +271,7 @@ struct Transition {
 
   void operator()(const RunResumed& resumed) const {
     end_waiting();
+    add_person(state.operators, resumed.by);
     state.controls = resumed.controls;
     for (const auto& [node, phase] : state.nodes) {
       if (!state.servers.contains(node)) state.may_have_missed_exit = true;
@@ -376,6 +390,11 @@ void set_direction(RunRecord& record, const RunState& state) {
     record.direction = Direction::rollback;
     record.release = earlier->release;
     record.previous_release = earlier->previous_release;
+  } else if (state.is_rollback) {
+    record.direction = Direction::rollback;
+    record.previous_release = state.release;
+    if (auto undone = find_previous_release(state); !undone.empty())
+      record.release = std::move(undone);
   }
 }
 

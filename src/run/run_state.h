@@ -48,7 +48,12 @@ struct RunState {
   std::vector<std::string> cluster_arguments;
   std::vector<std::string> changes;
   std::string state_dir;
-  std::string user;  // who started the run
+  std::string user;                    // who started the run
+  std::vector<std::string> operators;  // who started, resumed, aborted or rolled back the run
+  std::vector<std::string> approvers;
+  std::vector<std::string> digests;      // of the new binaries or images
+  std::optional<HistoryEntry> handover;  // what other runs have done for the same change
+  bool is_rollback = false;              // the run undoes an earlier one
   RunControls controls;
   playbook::Steps steps;
   cluster::Baseline before;

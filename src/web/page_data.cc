@@ -3,6 +3,8 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "output/history_text.h"
+#include "run/change_of_run.h"
 #include "run/control_request.h"
 #include "run/next_steps.h"
 #include "web/headline.h"
@@ -340,7 +342,10 @@ Json record_json(const PageState& page) {
   add("Temporary node", state.steps.temp_node);
   for (const auto& skipped : state.steps.skipped)
     add("Skipped", skipped.node + ": " + skipped.reason);
-  add("Accepted", base::join(state.accepted.entries, ", "));
+  for (auto [label, text] : output::facts_of_change(run::change_of(state))) {
+    label.front() = static_cast<char>(std::toupper(label.front()));
+    add(label, text);
+  }
   add("Run", state.run);
   add("natsctl", page.natsctl);
   return rows;

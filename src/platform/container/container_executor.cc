@@ -8,6 +8,7 @@
 #include "findings/not_checked.h"
 #include "nats/version.h"
 #include "net/dialer.h"
+#include "plan/image_reference.h"
 #include "plan/temp_node.h"
 #include "platform/audit.h"
 #include "platform/container/container_audit.h"
@@ -111,6 +112,8 @@ ContainerExecutor::ContainerExecutor(const plan::Node& node,
       images_(*engine_, node),
       restart_(*engine_, node.executor),
       records_(make_container_record_store(node.executor, engine_socket(node.executor))),
+      history_(make_container_record_store(
+          node.executor, engine_socket(node.executor), Document::history)),
       unit_(node.executor.service.empty() ? nullptr
                                           : std::make_unique<ContainerUnit>(node.executor)) {}
 
@@ -578,6 +581,15 @@ Result<plan::fs::path> ContainerExecutor::binary_path(const std::string& version
                  fmt::format("{}: release {} is not staged", dir_.string(), version));
   }
   return plan::fs::path(staged->second.id);
+}
+
+// An image that no registry has seen has only its ID.
+std::string ContainerExecutor::digest(const std::string& version) {
+  const auto id = binary_path(version);
+  if (!id) return {};
+  const auto image = images_.inspect(id->string());
+  const auto names = image ? (*image)["RepoDigests"].texts() : std::vector<std::string>();
+  return names.empty() ? id->string() : plan::split_image(names.front()).digest;
 }
 
 Result<base::CommandResult> ContainerExecutor::run(const base::Command& command) {

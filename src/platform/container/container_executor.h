@@ -59,6 +59,7 @@ class ContainerExecutor final : public Executor {
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<Identities> identify(const base::ProcessId& running, const Store& store) override;
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
+  std::string digest(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
   plan::fs::path path_on_host(const plan::fs::path& file) override;
@@ -74,6 +75,8 @@ class ContainerExecutor final : public Executor {
                                               const std::set<int>& ports) override;
 
   RecordStore* records() override { return records_.get(); }
+
+  RecordStore* history() override { return history_.get(); }
 
  private:
   base::Result<std::optional<Container>> running();
@@ -110,6 +113,7 @@ class ContainerExecutor final : public Executor {
   ContainerImages images_;
   ContainerRestart restart_;
   std::unique_ptr<RecordStore> records_;
+  std::unique_ptr<RecordStore> history_;
   std::unique_ptr<ContainerUnit> unit_;  // nullptr unless a systemd unit starts the container
 };
 

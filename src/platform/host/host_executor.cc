@@ -151,6 +151,7 @@ HostExecutor::HostExecutor(const plan::Node& node, std::unique_ptr<net::Transpor
     : node_(node),
       dir_(node.executor.dir),
       records_(make_process_record_store(node)),
+      history_(make_process_record_store(node, Document::history)),
       transport_(std::move(transport)) {}
 
 Error HostExecutor::error(ErrorCode code, const std::string& what) const {

@@ -73,6 +73,7 @@ class HostExecutor final : public Executor {
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<Identities> identify(const base::ProcessId& running, const Store& store) override;
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
+  std::string digest(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
   base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
@@ -87,6 +88,8 @@ class HostExecutor final : public Executor {
                                               const std::set<int>& ports) override;
 
   RecordStore* records() override { return records_.get(); }
+
+  RecordStore* history() override { return history_.get(); }
 
   // Reports problems that would prevent restarting a process that has no systemd unit.
   base::Result<findings::Findings> audit_server(const base::ProcessId& id);
@@ -149,6 +152,7 @@ class HostExecutor final : public Executor {
   plan::Node node_;
   plan::fs::path dir_;
   std::unique_ptr<RecordStore> records_;
+  std::unique_ptr<RecordStore> history_;
   std::unique_ptr<net::Transport> transport_;
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
   ServerContext recorded_context_;                   // context of recorded_process_

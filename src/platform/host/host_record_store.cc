@@ -26,11 +26,24 @@ std::string revision_of_text(const std::string& text) {
   return text.empty() ? std::string() : base::sha256(text);
 }
 
+std::vector<plan::fs::path> directories_with_prefix(const std::string& prefix) {
+  std::vector<plan::fs::path> found;
+  std::error_code failed;
+  for (const auto& entry : plan::fs::directory_iterator("/var/tmp", failed)) {
+    if (entry.path().filename().string().starts_with(prefix)) found.push_back(entry.path());
+  }
+  return found;
+}
+
 class HostRecordStore final : public RecordStore {
  public:
   // `server` has the arguments of the verb run-record after REVISION.
-  HostRecordStore(const plan::ExecutorSpec& spec, std::string name, std::vector<std::string> server)
+  HostRecordStore(const plan::ExecutorSpec& spec,
+                  Document document,
+                  std::string name,
+                  std::vector<std::string> server)
       : spec_(spec),
+        document_(document),
         name_(std::move(name)),
         server_(std::move(server)),
         directory_(spec.dir),
@@ -62,8 +75,9 @@ class HostRecordStore final : public RecordStore {
 
  private:
   std::vector<std::string> verb_for(const std::string& revision) const {
-    std::vector<std::string> verb = {
-        "run-record", spec_.container.empty() ? "process" : "container", revision};
+    std::vector<std::string> verb = {document_ == Document::run ? "run-record" : "history",
+                                     spec_.container.empty() ? "process" : "container",
+                                     revision};
     verb.insert(verb.end(), server_.begin(), server_.end());
     return verb;
   }
@@ -94,6 +108,7 @@ class HostRecordStore final : public RecordStore {
   }
 
   plan::ExecutorSpec spec_;
+  Document document_;
   std::string name_;
   std::vector<std::string> server_;
   plan::fs::path directory_;
@@ -102,7 +117,7 @@ class HostRecordStore final : public RecordStore {
 
 }  // namespace
 
-std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node) {
+std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node, Document document) {
   const auto& spec = node.executor;
   auto name = fmt::format("{}:{}", node.client.host, node.client.port);
   if (spec.is_remote() && spec.host != node.client.host) name += " on " + spec.host;
@@ -113,33 +128,30 @@ std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node) {
                                      std::to_string(node.monitor.port),
                                      spec.dir.string(),
                                      node.config.string()};
-  return std::make_unique<HostRecordStore>(spec, std::move(name), std::move(server));
+  return std::make_unique<HostRecordStore>(spec, document, std::move(name), std::move(server));
 }
 
 std::unique_ptr<RecordStore> make_container_record_store(const plan::ExecutorSpec& spec,
-                                                         const plan::fs::path& socket) {
+                                                         const plan::fs::path& socket,
+                                                         Document document) {
   auto word = spec.container;
   const auto is_special = [](unsigned char c) { return !std::isalnum(c) && c != '.' && c != '-'; };
   std::replace_if(word.begin(), word.end(), is_special, '_');
   auto name = "container " + spec.container + (spec.is_remote() ? " on " + spec.host : "");
   return std::make_unique<HostRecordStore>(
-      spec, std::move(name), std::vector{std::string(), word, socket.string()});
+      spec, document, std::move(name), std::vector{std::string(), word, socket.string()});
 }
 
 std::vector<plan::fs::path> local_record_directories(int port) {
-  const auto prefix = fmt::format("natsctl-{}@", port);
-  std::vector<plan::fs::path> found;
-  std::error_code failed;
-  for (const auto& entry : plan::fs::directory_iterator("/var/tmp", failed)) {
-    if (entry.path().filename().string().starts_with(prefix)) found.push_back(entry.path());
-  }
-  return found;
+  return directories_with_prefix(fmt::format("natsctl-{}@", port));
 }
 
 void remove_local_records(int port) {
   std::error_code failed;
-  for (const auto& directory : local_record_directories(port))
-    plan::fs::remove_all(directory, failed);
+  for (const auto* name : {"natsctl", "natsctl.history"}) {
+    for (const auto& directory : directories_with_prefix(fmt::format("{}-{}@", name, port)))
+      plan::fs::remove_all(directory, failed);
+  }
 }
 
 }  // namespace platform

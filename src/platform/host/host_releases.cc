@@ -217,4 +217,11 @@ Result<plan::fs::path> HostExecutor::binary_path(const std::string& version) {
   return file;
 }
 
+std::string HostExecutor::digest(const std::string& version) {
+  if (!check_release_name(version)) return {};
+  const auto response = run_script({"digest", binary_file(version).string()});
+  const auto hex = response ? response->value("sha256") : std::string();
+  return hex.empty() ? hex : "sha256:" + hex;
+}
+
 }  // namespace platform

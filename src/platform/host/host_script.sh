@@ -776,14 +776,9 @@ verb_container_job() {
   cd / && eval "$restart_script"
 }
 
-# KIND REVISION WORD...: see record_owner.sh and record.sh. The first line says who controls the server, and is empty while that is unknown.
-verb_run_record() {
-  arg_kind=$1 arg_revision=$2
-  shift 2
-  "find_${arg_kind}_record" "$@" </dev/null
-  echo "$record_owner"
-  share_record "$arg_revision"
-}
+# KIND REVISION WORD...: see record_owner.sh and record.sh
+verb_run_record() { access_document natsctl "$@"; }
+verb_history() { access_document natsctl.history "$@"; }
 
 # UNIT STORE: what machine.h needs to know
 verb_boot() {

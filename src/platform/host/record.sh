@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Stores a server's run record in a directory of /var/tmp; see host_record_store.h. It never runs as root: verb_run_record chooses a user.
+# Stores a server's run record or history in a directory of /var/tmp; see host_record_store.h. It never runs as root: record_owner.sh chooses a user.
 #
 #   sh -c SCRIPT natsctl REVISION USER NAME ADDRESS GROUP WORKER
 #
@@ -29,6 +29,8 @@ write_record() {
   if [ -z "$text" ]; then
     rm -f record record.new || exit 1
   elif { printf %s "$text" 2>/dev/null >record.new || printf %s "$text" | cat >record.new; } && sync record.new; then # cat names the cause.
+    # systemd-tmpfiles deletes files in /var/tmp after 30 days, unless they have the sticky bit.
+    case $name in natsctl.history-*) chmod +t record.new ;; esac
     mv -f record.new record || exit 1
   else # On a full disk, a lease can still be renewed within the blocks that it has.
     rm -f record.new

@@ -1,4 +1,4 @@
-# Functions that choose the user who accesses a server's run record with record.sh. They precede host_script.sh, whose helpers they use.
+# Functions that choose the user who accesses a server's run record or history with record.sh. They precede host_script.sh, whose helpers they use.
 
 # PORT ADDRESS -> "ADDRESS USER" of the listener. It replaces the shell.
 listening_user() {
@@ -17,7 +17,7 @@ has_record() { [ -n "$(sh -c "$record_script" natsctl find "$1" "$name" "$addres
 
 # OWNER PORT ADDRESS MONITOR_PORT DIR CONFIG: sets `name`, `address`, and `user` to who controls the server, or to nothing
 find_process_record() {
-  name=natsctl-$2 user=$1 address=${3:-any} group=''
+  name=$document-$2 user=$1 address=${3:-any} group=''
   is_root || user=$self
   found=$(listening_user "$2" "$address")
   if [ -n "$found" ]; then address=${found% *}; else found=$(listening_user "$4" "$address"); fi
@@ -32,7 +32,7 @@ find_process_record() {
 find_container_record() {
   record_owner=${1:-$(with_file "$3" stat -Lc '%u %A %g')} && [ -n "$record_owner" ] || exit 1
   engine=$(resolve "$3" && echo "$reply" | cksum) # Two engines of a host may use the same names.
-  name=natsctl-container-$2-${engine%% *} user=${record_owner%% *} address=${record_owner%% *} group=''
+  name=$document-container-$2-${engine%% *} user=${record_owner%% *} address=${record_owner%% *} group=''
   case $record_owner in '0 '?????w*) group=${record_owner##* } ;; esac
   # An access list or a mode may admit further users, whose records then count only for themselves.
   is_root || case " $(id -G) " in *" ${group:--} "*) user=$self ;; *) user=$self group='' ;; esac
@@ -62,4 +62,14 @@ share_record() {
   with_input "$input" access_record $worker "$1" || return
   with_input "$input" access_record "$user" any || return 0
   with_input "${newline}natsctl-end" access_record $worker "$(printf %s "${input%?natsctl-end}" | sha256sum | cut -d' ' -f1)" 2>/dev/null || :
+}
+
+# DOCUMENT KIND REVISION WORD...: DOCUMENT begins the name of the directory. The first line of the output says who controls the server, and
+# is empty while that is unknown.
+access_document() {
+  document=$1 arg_kind=$2 arg_revision=$3
+  shift 3
+  "find_${arg_kind}_record" "$@" </dev/null
+  echo "$record_owner"
+  share_record "$arg_revision"
 }

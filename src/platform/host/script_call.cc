@@ -52,7 +52,7 @@ constexpr std::array kPolledVerbs = {"runs",
                                      "environment",
                                      "changed",
                                      "engine-host"};
-// The remaining verbs that need no lease: they change nothing, or only the lease itself.
+// The remaining verbs that need no lease: they change nothing, or only the lease or the history.
 constexpr std::array kUnfencedVerbs = {"started",
                                        "settle",
                                        "servers",
@@ -66,6 +66,7 @@ constexpr std::array kUnfencedVerbs = {"started",
                                        "project-file",
                                        "compose",
                                        "compose-owner",
+                                       "history",
                                        "run-record"};
 
 constexpr const char* kLoadScript = R"sh(script=$1; shift; eval "$script")sh";

@@ -188,6 +188,14 @@ Result<plan::fs::path> KubernetesExecutor::binary_path(const std::string& versio
   return plan::fs::path(kImagePrefix + TRY(staged_image(version)));
 }
 
+// Depending on the container runtime, a repository or a scheme precedes the digest.
+std::string KubernetesExecutor::digest(const std::string&) {
+  const auto found = client_.pod();
+  if (!found || !*found) return {};
+  const auto id = container_status((*found)->object, container_)["imageID"].text();
+  return id.substr(std::min(id.rfind("sha256:"), id.size()));
+}
+
 Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
   const auto found = TRY(client_.pod());
   return found && process_of(*found) == id && termination_.is_server_running(*found);

@@ -80,6 +80,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<Identities> identify(const base::ProcessId& running, const Store& store) override;
   base::Result<plan::fs::path> binary_path(const std::string& version) override;
+  std::string digest(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
   base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
@@ -88,6 +89,8 @@ class KubernetesExecutor final : public Executor {
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
   RecordStore* records() override;
+
+  RecordStore* history() override { return &history_; }
 
  private:
   // Runs nats-server with `arguments` in the existing Pod, which is faster than creating a test
@@ -127,6 +130,7 @@ class KubernetesExecutor final : public Executor {
   std::string container_;
   Kubectl kubectl_;
   StatefulSetClient client_;
+  StatefulSetClient history_{kubectl_, node_, Document::history};
   TrialRunner trials_{kubectl_};
   PodTermination termination_{kubectl_, node_};
   std::mutex mutex_;                                  // protects first_read_

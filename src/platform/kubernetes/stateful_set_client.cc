@@ -52,8 +52,8 @@ Json annotations_with(const Rollout& rollout) {
   return Json::object({{kRolloutAnnotation, to_annotation(rollout)}});
 }
 
-StoredRecord stored_record(const StatefulSet& set) {
-  const auto text = set.object["metadata"]["annotations"][kRunAnnotation].text();
+StoredRecord stored_record(const StatefulSet& set, const char* annotation) {
+  const auto text = set.object["metadata"]["annotations"][annotation].text();
   return {text, base::sha256(text)};
 }
 
@@ -68,19 +68,18 @@ std::string StatefulSetClient::name() const {
 }
 
 Result<StoredRecord> StatefulSetClient::read() {
-  return stored_record(TRY(set()));
+  return stored_record(TRY(set()), annotation_);
 }
 
 Result<std::optional<std::string>> StatefulSetClient::replace(const std::string& revision,
                                                               const std::string& text) {
   bool is_written = false;
   const auto write = [&](const StatefulSet& stateful_set) -> Result<Change> {
-    const auto now = stored_record(stateful_set);
+    const auto now = stored_record(stateful_set, annotation_);
     // If a response was lost, the retry sees its own write. That counts as success.
     is_written = now.revision == revision || (is_written && now.text == text);
     if (!is_written || now.text == text) return Change();
-    return Change{.annotations =
-                      Json::object({{kRunAnnotation, text.empty() ? Json() : Json(text)}})};
+    return Change{.annotations = Json::object({{annotation_, text.empty() ? Json() : Json(text)}})};
   };
   TRY(patch_set(write));
   return is_written ? std::optional(base::sha256(text)) : std::nullopt;
@@ -140,8 +139,9 @@ Result<void> StatefulSetClient::change_set(const ChangeOfSet& change) {
   return change_under_lease(name(), {}, [&](const Fence* lease) -> Result<bool> {
     bool has_lease = true;
     TRY(patch_set([&](const StatefulSet& stateful_set) -> Result<Change> {
-      has_lease = lease == nullptr ||
-                  stored_record(stateful_set).text.find(lease->mark) != std::string::npos;
+      has_lease =
+          lease == nullptr ||
+          stored_record(stateful_set, kRunAnnotation).text.find(lease->mark) != std::string::npos;
       return has_lease ? change(stateful_set) : Change();
     }));
     return has_lease;

@@ -15,6 +15,7 @@
 namespace platform {
 
 constexpr const char* kRunAnnotation = "natsctl/run";
+constexpr const char* kChangesAnnotation = "natsctl/changes";  // Document::history
 
 struct Event {
   std::string reason;  // machine-readable reason, such as "RunStarted"
@@ -30,11 +31,14 @@ void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event);
 // on conflict. Field ownership is preserved, so Helm and other server-side apply clients do not run
 // into conflicts. `kubectl` and `node` must outlive this object.
 //
-// As a RecordStore, this class keeps one document for all Pods in the natsctl/run annotation, which
+// As a RecordStore, this class keeps one document for all Pods in an annotation, which
 // can be written only by users who can also change the template. Thread-safe.
 class StatefulSetClient final : public RecordStore {
  public:
-  StatefulSetClient(Kubectl& kubectl, const plan::Node& node) : kubectl_(kubectl), node_(node) {}
+  StatefulSetClient(Kubectl& kubectl, const plan::Node& node, Document document = Document::run)
+      : kubectl_(kubectl),
+        node_(node),
+        annotation_(document == Document::run ? kRunAnnotation : kChangesAnnotation) {}
 
   std::string name() const override;
   base::Result<StoredRecord> read() override;
@@ -95,6 +99,7 @@ class StatefulSetClient final : public RecordStore {
 
   Kubectl& kubectl_;
   const plan::Node& node_;
+  const char* annotation_;  // of the RecordStore
 };
 
 }  // namespace platform

@@ -14,7 +14,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-class HostExecutor final : public platform::Executor, platform::RecordStore {
+class HostExecutor final : public platform::Executor {
  public:
   HostExecutor(World& world, Host& host, plan::Node node)
       : world_(world), host_(host), node_(std::move(node)) {}
@@ -174,27 +174,44 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
     return {};
   }
 
-  RecordStore* records() override { return host_.is_temporary ? nullptr : this; }
+  std::string digest(const std::string& version) override {
+    const auto hex = base::sha256_of_file(staged(version));
+    return reach() && hex ? "sha256:" + *hex : "";
+  }
+
+  platform::RecordStore* records() override { return host_.is_temporary ? nullptr : &records_; }
+
+  platform::RecordStore* history() override { return host_.is_temporary ? nullptr : &history_; }
 
  private:
   static constexpr std::uint64_t kFreeBytes = std::uint64_t{1} << 40U;
 
   std::string read_output(int) override { return reach() ? host_.log : ""; }
 
-  std::string name() const override { return node_.client.text(); }
+  class Store final : public platform::RecordStore {
+   public:
+    Store(HostExecutor& executor, platform::StoredRecord& stored)
+        : executor_(executor), stored_(stored) {}
 
-  Result<platform::StoredRecord> read() override {
-    TRY(reach());
-    return host_.record;
-  }
+    std::string name() const override { return executor_.node_.client.text(); }
 
-  Result<std::optional<std::string>> replace(const std::string& revision,
-                                             const std::string& text) override {
-    TRY(change());
-    if (revision != host_.record.revision) return std::optional<std::string>();
-    host_.record = {text, text.empty() ? "" : base::sha256(text)};
-    return std::optional(host_.record.revision);
-  }
+    Result<platform::StoredRecord> read() override {
+      TRY(executor_.reach());
+      return stored_;
+    }
+
+    Result<std::optional<std::string>> replace(const std::string& revision,
+                                               const std::string& text) override {
+      TRY(executor_.change());
+      if (revision != stored_.revision) return std::optional<std::string>();
+      stored_ = {text, text.empty() ? "" : base::sha256(text)};
+      return std::optional(stored_.revision);
+    }
+
+   private:
+    HostExecutor& executor_;
+    platform::StoredRecord& stored_;
+  };
 
   Result<void> reach() {
     if (!world_.reaches(&host_)) return Error(ErrorCode::timeout, "no route to host");
@@ -229,6 +246,8 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
   World& world_;
   Host& host_;
   const plan::Node node_;
+  Store records_{*this, host_.record};
+  Store history_{*this, host_.history};
 };
 
 }  // namespace

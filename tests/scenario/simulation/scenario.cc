@@ -10,6 +10,8 @@
 #include "cluster/restart_risks.h"
 #include "nats/version.h"
 
+#include <regex>
+
 #include <doctest/doctest.h>
 #include <unistd.h>
 
@@ -372,7 +374,12 @@ std::string Scenario::normalized(std::string text) const {
   constexpr std::string_view kDrafts = "/edits/";  // followed by a hash of the config paths
   if (const auto at = text.find(kDrafts); at != std::string::npos)
     text.replace(at + kDrafts.size(), 8, "DRAFT");
+  // `export SUDO_USER NAME` makes another operator. The width of a column depends on the real name.
+  static const std::regex behind_sudo(R"(@\S+ \(as [^)]*\))");
+  static const std::regex padding("(OPERATOR|@laptop)  +");
+  text = std::regex_replace(text, behind_sudo, "@laptop");
   text = base::replace_all(text, base::user_at_host(), "user@laptop");
+  text = std::regex_replace(text, padding, "$1  ");
   return base::replace_all(text, fmt::format("process {}", ::getpid()), "process 100");
 }
 

@@ -9,6 +9,22 @@
 
 namespace simulation {
 
+namespace {
+
+// The only verb of the host script that natsctl sends without an executor.
+base::CommandResult copy_running_binary(const World& world,
+                                        const std::string& pid,
+                                        const std::string& target) {
+  for (const auto& [name, host] : world.hosts) {
+    if (!host.server || std::to_string(host.server->process.id.pid) != pid) continue;
+    host.server->binary.write(target);
+    return {0, "natsctl-host\n"};
+  }
+  return {1, "no such process"};
+}
+
+}  // namespace
+
 Simulation::Simulation()
     : stream_(::open_memstream(&buffer_, &size_)),
       scope_({world.clock, *this, *this, *this, *this}) {}
@@ -35,6 +51,8 @@ base::Result<base::CommandResult> Simulation::run(const base::Command& command) 
   if (!world.reaches(nullptr)) return base::Error(base::ErrorCode::canceled, "killed");
   if (command.argv.front() == "/bin/sh") return base::CommandResult{shell(command.argv.back()), {}};
   if (command.argv.front() == "kubectl" && kubectl) return kubectl(command.argv);
+  if (const auto& argv = command.argv; argv.size() > 6 && argv.end()[-6] == "keep")
+    return copy_running_binary(world, argv.end()[-5], argv.end()[-3]);
   return run_program(command);
 }
 

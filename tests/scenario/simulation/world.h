@@ -83,6 +83,7 @@ struct Host {
   bool is_in_plan = true;
   std::uint64_t max_open_files = 1'000'000;
   platform::StoredRecord record = {};
+  platform::StoredRecord history = {};
 
   // The first stream update that is in no meta group snapshot. Servers take one a minute later.
   std::optional<base::Time> updated_at = {};

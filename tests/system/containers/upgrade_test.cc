@@ -200,6 +200,33 @@ TEST_SUITE("rehearsal: containers") {
     upgrade_and_be_killed("podman");
   }
 
+  TEST_CASE("an empty state directory shows the history of the containers, and rolls back") {
+    ContainerCluster cluster("docker", "SIGUSR2");
+    cluster.engine().load(cluster.archive_of(new_server()));
+    cluster.write_plan("");
+    const auto there = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
+    REQUIRE_MESSAGE(there.exit_code == 0, there.text);
+
+    containers::Natsctl other;
+    const auto elsewhere = [&](std::vector<std::string> words) {
+      words.insert(words.end(),
+                   {"--container", "shop-a,shop-b,shop-c", "--socket", cluster.engine().socket()});
+      auto done = other.run(words);
+      REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+      return done;
+    };
+    const auto history = elsewhere({"runs"});
+    CAPTURE(history.text);
+    CHECK(history.has(old_server().version + " → " + new_server().version + "  succeeded"));
+    CHECK(history.has(cluster.engine().inspect("shop-a")["Image"].text()));
+    elsewhere({"rollback", "--yes"});
+    for (const auto& name : ContainerCluster::kNames) {
+      const auto now = cluster.engine().inspect(ContainerCluster::container_of(name));
+      CHECK(now["Image"].text() == cluster.before(name)["Image"].text());
+      CHECK(cluster.version(name) == old_server().version);
+    }
+  }
+
   TEST_CASE("a rehearsal takes the old binary and the configs from containers") {
     for (const std::string engine : {"docker", "podman"}) {
       CAPTURE(engine);

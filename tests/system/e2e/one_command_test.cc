@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
+#include "base/user_name.h"
 #include "release/release_download.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
@@ -95,6 +96,28 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   CHECK(testbed.server_ids().at("A") != upgraded.at("A"));
   CHECK(testbed.server_ids().at("B") != upgraded.at("B"));
   CHECK(run({"runs"}).has(" restart "));
+}
+
+TEST_CASE_FIXTURE(MirroredCluster,
+                  "system: an empty state directory shows the history, and rolls back") {
+  publish_broker("2.10.30");
+  publish(support::Release::broker());
+  run(with_url({"upgrade", "--to", "2.10.30", "--yes"}));
+  const auto elsewhere = [&](Words words) {
+    words.insert(words.end(), {"--state-dir", testbed.path("other-state")});
+    return run(with_url(words));
+  };
+
+  const auto digest = "sha256:" + *base::sha256_of_file(testbed.path("broker-2.10.30"));
+  for (const auto& shown : {elsewhere({"runs"}), run({"report"})}) {
+    CAPTURE(shown.text);
+    CHECK(shown.has("2.10.27 → 2.10.30"));
+    CHECK(shown.has(base::user_at_host()));
+    CHECK(shown.has(digest));
+  }
+  elsewhere({"rollback", "--yes"});
+  CHECK(runs("2.10.27"));
+  CHECK(run(with_url({"runs"})).has("rollback  2.10.30 → 2.10.27  succeeded"));
 }
 
 TEST_CASE_FIXTURE(MirroredCluster,

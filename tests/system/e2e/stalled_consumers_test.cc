@@ -200,6 +200,11 @@ TEST_CASE("an upgrade of three idle servers takes at most 80 commands on their h
            line.find(" read ") == std::string::npos;
   });
   const auto listing = base::join(commands, "\n");
-  CHECK_MESSAGE(std::ssize(commands) - writes <= 62, listing);
+  // Each server's history is read and written before the first change, and at the end.
+  const auto of_history = std::ranges::count_if(commands, [](const std::string& line) {
+    return line.find(" history process ") != std::string::npos;
+  });
+  CHECK_MESSAGE(of_history <= 12, listing);
+  CHECK_MESSAGE(std::ssize(commands) - writes - of_history <= 62, listing);
   CHECK_MESSAGE(writes <= 18 + 3 * (duration / std::chrono::seconds(5)), listing);
 }

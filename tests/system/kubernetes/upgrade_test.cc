@@ -40,12 +40,16 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(at, from.size(), to);
 }
 
-// Returns the fields of the StatefulSet by their manager, without those of its status.
+// Returns the fields of the StatefulSet by their manager, without those of its status, and without
+// the history, which is meant to stay.
 std::map<std::string, std::string> field_owners(const Json& set) {
   std::map<std::string, std::string> owners;
   for (const auto& entry : set["metadata"]["managedFields"].items()) {
     if (entry["subresource"].is_null()) owners[entry["manager"].text()] = entry["fieldsV1"].dump();
   }
+  if (owners["natsctl"] == R"({"f:metadata":{"f:annotations":{"f:natsctl/changes":{}}}})" ||
+      owners["natsctl"].empty())
+    owners.erase("natsctl");
   return owners;
 }
 
@@ -324,6 +328,26 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(there.exit_code == 0, there.text);
     const auto back = cluster.natsctl({"rollback", "--yes"});
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
+    cluster.check_all_run(old_server());
+  }
+
+  TEST_CASE("an empty state directory shows the history of a StatefulSet, and rolls back") {
+    const Cluster cluster("config: { jetstream: { enabled: false } }");
+    cluster.write_plan();
+    const auto there = cluster.natsctl(kUpgradeByPlan);
+    REQUIRE_MESSAGE(there.exit_code == 0, there.text);
+
+    const auto elsewhere = [&](Words words) {
+      words.insert(words.end(), {"--statefulset", "nats", "--state-dir", "other-state"});
+      auto done = cluster.natsctl(words);
+      REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+      return done;
+    };
+    const auto history = elsewhere({"runs"});
+    CAPTURE(history.text);
+    CHECK(history.has(old_server().version + " → " + new_server().version + "  succeeded"));
+    CHECK(history.has("digest    sha256:"));
+    elsewhere({"rollback", "--yes"});
     cluster.check_all_run(old_server());
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // End-to-end upgrades of three systemd hosts over ssh, under traffic.
+#include "base/digest.h"
 #include "net/nats_connection.h"
 #include "probe/probe_connection.h"
 #include "probe/traffic_probe.h"
@@ -28,6 +29,11 @@ unsigned seed() {
 }
 
 using Words = std::vector<std::string>;
+
+// Gives a host a second operator.
+constexpr const char* kAddAnn =
+    "useradd -m -p '*' ann && cp -r ~deploy/.ssh ~ann && chown -R ann: ~ann && "
+    "sed s/deploy/ann/ /etc/sudoers.d/deploy >/etc/sudoers.d/ann";
 
 // Starts a command with the arguments that name the cluster.
 pid_t start_on_hosts(const lab::Cluster& cluster, const std::string& login, Words words) {
@@ -132,6 +138,31 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     }
   }
 
+  TEST_CASE("another operator reads the history of the hosts, and rolls back without a journal") {
+    const lab::Cluster cluster;
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+      cluster.on(i, kAddAnn);
+    const auto as = [&](const std::string& login, Words words) {
+      words.emplace_back("--sudo");
+      auto done = cluster.end_of(start_on_hosts(cluster, login, words));
+      REQUIRE_MESSAGE(done.exit_code == 0, done.text);
+      return done;
+    };
+    const auto& previous = support::old_server().version;
+    const auto& version = support::new_server().version;
+    as("deploy", {"upgrade", "--to", version, "--binary", cluster.shared_binary(), "--yes"});
+
+    const auto history = as("ann", {"runs"});
+    CAPTURE(history.text);
+    CHECK(history.has(fmt::format("upgrade  {} → {}  succeeded", previous, version)));
+    CHECK(history.has(*base::sha256_of_file(cluster.shared_binary())));
+    const auto back = as("ann", {"rollback", "--yes"});
+    CHECK_MESSAGE(!back.has("download"), back.text);
+    cluster.check_consistent(previous);
+    CHECK(
+        as("deploy", {"runs"}).has(fmt::format("rollback  {} → {}  succeeded", version, previous)));
+  }
+
   TEST_CASE("apt provides the release without a download, and another operator downgrades") {
     const lab::Cluster cluster;
     const auto& version = support::new_server().version;
@@ -140,9 +171,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
       cluster.hosts().offer_package(
           host, support::old_server(), support::old_server().version + "-1");
       cluster.hosts().offer_package(host, support::new_server(), version + "-1");
-      cluster.on(i,
-                 "useradd -m -p '*' ann && cp -r ~deploy/.ssh ~ann && chown -R ann: ~ann && "
-                 "sed s/deploy/ann/ /etc/sudoers.d/deploy >/etc/sudoers.d/ann");
+      cluster.on(i, kAddAnn);
     }
     const auto change = [&](const std::string& login, const std::string& to, const char* playbook) {
       const auto done = cluster.end_of(start_on_hosts(

@@ -176,9 +176,9 @@ TEST_SUITE("manual") {
     const std::string kTargets = "check upgrade rehearse discover runbook";
     const std::string kClusters =
         "check upgrade status rehearse drill discover runbook reload restart repair replace "
-        "add-temp-node remove-temp-node drain rebalance";
+        "add-temp-node remove-temp-node drain rebalance rollback runs";
     const std::vector<std::pair<std::string, std::string>> rows = {
-        {"--to --binary --image", kTargets + " add-temp-node"},
+        {"--to --binary --image", kTargets + " add-temp-node rollback"},
         {"--via", kTargets},
         {"--playbook", "check upgrade rehearse runbook"},
         {"--keep-online", "check upgrade rehearse runbook reload restart"},

@@ -60,6 +60,17 @@ run::RunRecord make_full_record() {
   return record;
 }
 
+run::HistoryEntry make_full_history_entry() {
+  const run::HistoryEntry::Texts one = {""};
+  return {.runs = one,
+          .from = one,
+          .digests = one,
+          .servers = one,
+          .operators = one,
+          .approvers = one,
+          .accepted = one};
+}
+
 template <std::size_t... kIndex>
 std::vector<run::EventData> make_each_event(std::index_sequence<kIndex...>) {
   return {std::variant_alternative_t<kIndex, run::EventData>()...};
@@ -71,6 +82,7 @@ std::vector<run::EventData> make_rare_events() {
   const cluster::JetStreamBaseline of_tenants{.accounts = {{"AKEY", "prod"}}};
   return {run::BaselineRecorded{{{"A", {.jetstream = of_tenants}}}},
           run::RunStarted{.predecessor = make_full_record()},
+          run::HistoryExtended{.digests = {""}, .handover = make_full_history_entry()},
           run::FindingsRecorded{.findings = {findings::Finding()}},
           run::ClusterSampled{.gaps = probe::Gaps()},
           run::ReplicasRecorded{make_full_record().scaled},
@@ -107,6 +119,12 @@ TEST_SUITE("format numbers") {
     Keys keys;
     add_keys(keys, "record", to_json(make_full_record()));
     check_keys(fmt::format("run-record-{}", run::kRecordFormat), keys);
+  }
+
+  TEST_CASE("a history entry has the keys of its format number") {
+    Keys keys;
+    add_keys(keys, "entry", to_json(make_full_history_entry()));
+    check_keys(fmt::format("history-{}", run::kHistoryFormat), keys);
   }
 
   TEST_CASE("the target of a run has the keys of its format number") {

@@ -133,6 +133,16 @@ TEST_SUITE("released files") {
     CHECK_FALSE(run::check_record_format(run::kRecordFormat + 1));
   }
 
+  TEST_CASE("a history of format 1 is read without loss") {
+    const auto lines = released::read_lines(released::path_of("history-1", "history.jsonl"));
+    REQUIRE(lines.size() > 1);
+    for (const auto& line : lines) {
+      const auto entry = run::history_entry_from_json(line);
+      REQUIRE(entry);
+      CHECK(find_loss(line, to_json(*entry)) == std::string());
+    }
+  }
+
   TEST_CASE("a released snapshot is read without loss") {
     for (const std::string commit : released::kCommits) {
       const auto snapshot = rehearsal::read_snapshot(released::path_of(commit, "snapshot.json"));

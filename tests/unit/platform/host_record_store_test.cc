@@ -2,6 +2,7 @@
 #include "platform/host/host_record_store.h"
 
 #include "base/files.h"
+#include "base/process.h"
 #include "platform/local_records.h"
 #include "tests/skip.h"
 #include "tests/support/ports.h"
@@ -77,6 +78,26 @@ struct RecordedServer {
 }  // namespace
 
 TEST_SUITE("platform: the record on a host") {
+  TEST_CASE("the history is separate from the run record, and exempt from the aging of /var/tmp") {
+    const RecordedServer server;
+    const auto history =
+        platform::make_process_record_store(server.node, platform::Document::history);
+    REQUIRE(overwrite_record(*history, "past"));
+    CHECK(server.text() == "");
+    REQUIRE(server.write("present"));
+    REQUIRE(server.write(""));
+    CHECK(server.directories().empty());
+    CHECK(text_in(*history) == "past");
+
+    const auto sticky = base::run_command(
+        {{"sh",
+          "-c",
+          fmt::format("test -k /var/tmp/natsctl.history-{}@*/record", server.node.client.port)}});
+    CHECK((sticky && sticky->ok()));
+    platform::remove_local_records(server.node.client.port);
+    CHECK(text_in(*history) == "");
+  }
+
   TEST_CASE("concurrent writers of a record lose no change, and its removal leaves nothing") {
     const RecordedServer server;
     const auto append_three_lines = [&] {

@@ -91,6 +91,8 @@ host read $unit '' $home/nats.conf 1000 0
 host boot nats.service $home
 host run-record process read '' 1 '' 2 $state $home/nats.conf
 host run-record container read '' nats $home/pid
+host history process read '' 1 '' 2 $state $home/nats.conf
+host history container read '' nats $home/pid
 printf '%s\n' 'rename none copy L2E= bmV3' end | host change-files $state $pid nats.service process keep a '' '' $home/nats.conf
 host project-file $home/nats.conf
 host replace-project-file $home/nats.conf ''

@@ -119,6 +119,8 @@ class FakeExecutor final : public platform::Executor {
 
   platform::RecordStore* records() override { return &store; }
 
+  platform::RecordStore* history() override { return &changes; }
+
   base::Result<std::string> find_unready_peers() override { return unready_peers; }
 
   std::string find_external_change() override { return foreign_change; }
@@ -132,6 +134,7 @@ class FakeExecutor final : public platform::Executor {
   std::string unready_peers;
   std::string foreign_change;
   FakeRecordStore store;
+  FakeRecordStore changes{store.name()};
   bool forgotten = false;
   std::vector<std::string> follow_ups;
 
@@ -167,6 +170,9 @@ class RunnerFixture {
   }
 
   std::map<std::string, Server> servers;
+
+  platform::Executors& executors() { return executors_; }
+
   plan::Plan plan;
   playbook::Steps steps;
   findings::Findings found;  // by the checks before the run

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/cluster_history.h"
+
+#include "base/contains.h"
+#include "base/lease_check.h"
+#include "base/text.h"
+#include "platform/for_each_node_parallel.h"
+
+#include <algorithm>
+#include <functional>
+#include <mutex>
+#include <set>
+
+namespace run {
+
+namespace {
+
+constexpr int kMaxHistorySwaps = 3;
+
+struct HistoryLine {
+  std::string text;
+  base::Result<HistoryEntry> entry;
+};
+
+std::vector<HistoryLine> parse_history(std::string_view document) {
+  document.remove_prefix(document.size() - std::min(document.size(), kMaxHistoryBytes));
+  std::vector<HistoryLine> lines;
+  for (auto& line : base::split(document, '\n')) {
+    if (line.empty()) continue;
+    const auto json = base::Json::parse(line);
+    lines.push_back({std::move(line), history_entry_from_json(json ? *json : base::Json())});
+  }
+  return lines;
+}
+
+// Calls `work` in parallel, once for each store. Returns the errors by member.
+std::map<std::string, base::Error> for_each_history_store(
+    const plan::Plan& plan,
+    platform::Executors& executors,
+    const std::vector<std::string>& skipped,
+    const std::function<base::Result<void>(platform::RecordStore&)>& work) {
+  std::set<std::string> stores;
+  std::vector<const plan::Node*> nodes;
+  for (const auto& node : plan.nodes) {
+    const auto* store = executors.at(node.name)->history();
+    if (store != nullptr && stores.insert(store->name()).second &&
+        !base::contains(skipped, node.name))
+      nodes.push_back(&node);
+  }
+
+  std::mutex mutex;
+  std::map<std::string, base::Error> errors;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const base::LeaseExemption exemption;
+    const auto done = work(*executors.at(node.name)->history());
+    const std::lock_guard lock(mutex);
+    if (!done) errors.emplace(node.name, done.error());
+  });
+  return errors;
+}
+
+base::Result<void> change_history(platform::RecordStore& store,
+                                  const std::function<std::string(std::string)>& change) {
+  for (int attempt = 0; attempt < kMaxHistorySwaps; ++attempt) {
+    const auto stored = TRY(store.read());
+    const auto text = change(stored.text);
+    if (text == stored.text || TRY(store.replace(stored.revision, text))) return {};
+  }
+  return base::Error(base::ErrorCode::refused, "another natsctl keeps changing it");
+}
+
+// A server that was down has an earlier state of the change. The clocks of two operators may differ.
+void merge_into(std::vector<HistoryEntry>& entries, const HistoryEntry& entry) {
+  const auto same =
+      std::ranges::find_if(entries, [&](const auto& one) { return one.is_same_change(entry); });
+  if (same == entries.end()) return entries.push_back(entry);
+  if (std::pair(same->runs.size(), same->updated) < std::pair(entry.runs.size(), entry.updated))
+    *same = entry;
+}
+
+}  // namespace
+
+const HistoryEntry* ClusterHistory::find_run(const std::string& run) const {
+  const auto found = std::ranges::find_if(
+      entries, [&](const auto& entry) { return base::contains(entry.runs, run); });
+  return found == entries.end() ? nullptr : &*found;
+}
+
+std::string with_history_entry(const std::string& document, const HistoryEntry& entry) {
+  auto lines = parse_history(document);
+  std::erase_if(lines, [&](const HistoryLine& line) {
+    return line.entry ? line.entry->is_same_change(entry)
+                      : line.entry.error().code != base::ErrorCode::refused;
+  });
+  lines.push_back({to_json(entry).dump(), entry});
+  const auto last_upgrade = std::find_if(lines.rbegin(), lines.rend(), [](const auto& line) {
+    return line.entry && line.entry->changes_version();
+  });
+
+  // A rollback needs that entry, however many restarts have followed.
+  const bool has_upgrade = last_upgrade != lines.rend();
+  std::size_t count = has_upgrade ? 1 : 0;
+  std::size_t bytes = has_upgrade ? last_upgrade->text.size() + 1 : 0;
+  std::string text;
+  for (auto line = lines.rbegin(); line != lines.rend(); ++line) {
+    if (line != last_upgrade) {
+      bytes += line->text.size() + 1;
+      if (++count > kMaxHistoryEntries || bytes > kMaxHistoryBytes) continue;
+    }
+    text.insert(0, line->text + "\n");
+  }
+  return text;
+}
+
+base::Result<ClusterHistory> read_history(const plan::Plan& plan, platform::Executors& executors) {
+  std::mutex mutex;
+  std::map<std::string, std::string> documents;  // by store
+  const auto errors = for_each_history_store(
+      plan, executors, {}, [&](platform::RecordStore& store) -> base::Result<void> {
+        auto stored = TRY(store.read());
+        const std::lock_guard lock(mutex);
+        documents[store.name()] = std::move(stored.text);
+        return {};
+      });
+  if (documents.empty() && !errors.empty()) return errors.begin()->second;
+
+  ClusterHistory history;
+  std::set<std::string> problems;
+  for (const auto& [node, error] : errors)
+    problems.insert(node + ": " + error.what);
+  for (const auto& [store, document] : documents) {
+    for (const auto& line : parse_history(document)) {
+      if (line.entry)
+        merge_into(history.entries, *line.entry);
+      else
+        problems.insert(store + ": " + line.entry.error().what);
+    }
+  }
+  std::ranges::stable_sort(history.entries, {}, &HistoryEntry::updated);
+  history.problems.assign(problems.begin(), problems.end());
+  return history;
+}
+
+std::map<std::string, base::Error> write_history(const plan::Plan& plan,
+                                                 platform::Executors& executors,
+                                                 const std::vector<HistoryEntry>& entries,
+                                                 const std::vector<std::string>& skipped) {
+  return for_each_history_store(plan, executors, skipped, [&](platform::RecordStore& store) {
+    return change_history(store, [&](std::string text) {
+      for (const auto& entry : entries)
+        text = with_history_entry(text, entry);
+      return text;
+    });
+  });
+}
+
+base::Result<void> erase_history(platform::Executor& executor) {
+  auto* store = executor.history();
+  if (store == nullptr) return {};
+  return change_history(*store, [](const std::string&) { return std::string(); });
+}
+
+}  // namespace run

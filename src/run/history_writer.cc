@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/history_writer.h"
+
+#include "base/contains.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "base/wait.h"
+#include "platform/platform.h"
+#include "run/change_of_run.h"
+#include "run/cluster_history.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace run {
+
+namespace {
+
+// The journal must have room for a change, but not for its history.
+void try_to_record(Recorder& recorder, HistoryExtended facts) {
+  if (const auto recorded = recorder.record({.data = std::move(facts)}); !recorded)
+    base::log::warn("{}", recorded.error().what);
+}
+
+// A rollback that takes over an upgrade or a reload is a change of its own.
+bool continues_change(const RunState& state, const HistoryEntry& earlier) {
+  const auto own = change_of(state);
+  return earlier.to == own.to && earlier.config_backup == own.config_backup &&
+         state.predecessor->playbook == state.playbook &&
+         (own.config_backup.empty() || own.command == earlier.command);
+}
+
+}  // namespace
+
+HistoryWriter::HistoryWriter(RunnerContext& context, Recorder& recorder)
+    : context_(context), recorder_(recorder) {
+  for (const auto& [node, phase] : recorder.state().nodes) {
+    if (is_changed(phase) && !recorder.state().digests.empty()) identified_.insert(node);
+  }
+}
+
+// A binary from this machine is known in advance. A package or an image is known once it runs.
+std::vector<std::string> HistoryWriter::find_new_digests() {
+  const auto& state = recorder_.state();
+  std::vector<std::string> found;
+  for (const auto& [name, phase] : state.nodes) {
+    const auto* node = context_.plan.find(name);
+    if (node == nullptr || identified_.contains(name) ||
+        state.version_before(name) == state.release)
+      continue;
+    const auto& sha256 = context_.plan.release_of(*node).sha256;
+    const bool is_known = !sha256.empty() && !platform::traits_of(node->executor).uses_images;
+    if (!is_known && !is_changed(phase)) continue;
+    identified_.insert(name);
+    auto digest =
+        is_known ? "sha256:" + sha256 : context_.executors.at(name)->digest(state.release);
+    if (!digest.empty() && !base::contains(state.digests, digest) && !base::contains(found, digest))
+      found.push_back(std::move(digest));
+  }
+  return found;
+}
+
+void HistoryWriter::collect_facts() {
+  const auto& state = recorder_.state();
+  HistoryExtended facts{.digests = find_new_digests()};
+  if (state.predecessor && !state.handover && !std::exchange(has_sought_predecessor_, true)) {
+    const auto history = read_history(context_.plan, context_.lease_executors);
+    const auto* earlier = history ? history->find_run(state.predecessor->run) : nullptr;
+    if (earlier != nullptr && continues_change(state, *earlier)) {
+      facts.handover = *earlier;
+    } else if (earlier != nullptr) {
+      superseded_ = *earlier;
+      superseded_->result = id_of(Reason::superseded);
+    }
+  }
+  if (facts.handover || !facts.digests.empty()) try_to_record(recorder_, std::move(facts));
+}
+
+std::string HistoryWriter::write(std::optional<Reason> result,
+                                 const std::vector<std::string>& skipped) {
+  std::vector<HistoryEntry> entries;
+  if (superseded_) entries.push_back(*superseded_);
+  auto& own = entries.emplace_back(change_of(recorder_.state()));
+  own.updated = context_.clock.wall();
+  if (result) own.result = id_of(*result);
+
+  const auto errors = write_history(context_.plan, context_.lease_executors, entries, skipped);
+  if (errors.empty()) return {};
+  std::vector<std::string> nodes;
+  nodes.reserve(errors.size());
+  for (const auto& [node, error] : errors)
+    nodes.push_back(node);
+  return fmt::format("The history on {} could not be updated: {}.",
+                     base::join(nodes, ", "),
+                     errors.begin()->second.what);
+}
+
+void HistoryWriter::update() {
+  const auto& state = recorder_.state();
+  if (state.phase != Phase::running || (!written_facts_ && !belongs_in_history(state))) return;
+  collect_facts();
+  const auto facts = state.digests.size() + state.operators.size() + state.approvers.size() +
+                     state.accepted.entries.size();
+  if (std::exchange(written_facts_, facts) == facts) return;
+  if (const auto failure = write(std::nullopt, {}); !failure.empty())
+    base::log::info("{}", failure);
+}
+
+std::string HistoryWriter::finish(Reason result, const std::vector<std::string>& unreachable) {
+  if (!belongs_in_history(recorder_.state())) return {};
+  if (unreachable.empty()) collect_facts();
+  const base::CleanupScope cleanup;
+  return write(result, unreachable);
+}
+
+void HistoryWriter::follow_successor() {
+  const auto history = read_history(context_.plan, context_.lease_executors);
+  const auto* entry = history ? history->find_run(recorder_.run()) : nullptr;
+  if (entry != nullptr && entry->runs.back() != recorder_.run())
+    try_to_record(recorder_, {.handover = *entry});
+}
+
+}  // namespace run
