@@ -47,6 +47,8 @@ struct Context {
   std::string run_id;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
   bool has_node_failed = false;     // the step is recovering a failed node, so skip the drain
+  // The step's server has been restarted, and an approval or a soak precedes the next one.
+  bool is_on_trial = false;
   // Adds a note to the step's result. Notes appear in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
   // Cached state of the node's host, as of the start of the step; see facts_of() in server.h.

@@ -6,8 +6,9 @@
 // A playbook runs this step twice per node. Before the restart, it observes the clients and leaders
 // that have just moved away. After the restart, it makes the server the leader of a few active
 // streams. Just before the last restart, all traffic is on canaries while one old server is still
-// available for comparison.
+// available for comparison. Before an approval or a soak, the server also gets clients.
 #include "actions/action_factories.h"
+#include "actions/clients/canary_clients.h"
 #include "actions/clients/client_drain.h"
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/meta_leader.h"
@@ -415,7 +416,8 @@ class CanaryStep {
 }  // namespace
 
 Action analyze_canary() {
-  return {.name = playbook::kAnalyzeCanary, .apply = [](Context& context) {
+  return {.name = playbook::kAnalyzeCanary, .apply = [](Context& context) -> StepResult {
+            if (context.is_on_trial) TRY(move_clients_to_canary(context));
             return context.canary == nullptr || context.step.is_undo() ? StepResult()
                                                                        : CanaryStep(context).run();
           }};

@@ -179,7 +179,8 @@ const std::vector<ActionType>& action_types() {
       {.name = "analyze-canary",
        .meaning = "compares authentication, JetStream API requests and publishes on updated and "
                   "old servers, and fails on a regression; moves a few leaders and clients for "
-                  "that comparison",
+                  "that comparison; before an approval or a soak, moves a share of each "
+                  "application to the restarted server",
        .scope = each_node},
       {.name = "remove-temp-node",
        .meaning = "drains the temporary node, stops it and deletes its configuration",

@@ -8,6 +8,7 @@
 #include "base/surroundings.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "playbook/compiler.h"
 #include "playbook/operation_type.h"
 
 #include <algorithm>
@@ -27,12 +28,17 @@ constexpr std::chrono::seconds kHoldInterval(3);
 constexpr std::size_t kMaxQuotedBytes = 200;
 constexpr std::size_t kMaxNodesInQuestion = 3;
 
+bool asks_after_next_node(const RunState& state) {
+  const auto approve = state.controls.approve;
+  return approve == Approve::each_node ||
+         (approve == Approve::first_node && state.approved.empty());
+}
+
 // Returns the most recently changed member if it needs approval, or an empty string otherwise.
 std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
-  const auto approve = state.controls.approve;
-  if (approve == Approve::never || (approve == Approve::first_node && !state.approved.empty()))
-    return {};
-  auto node = approve == Approve::each_node ? state.controls.previous_node : std::string();
+  if (!asks_after_next_node(state)) return {};
+  auto node =
+      state.controls.approve == Approve::each_node ? state.controls.previous_node : std::string();
   for (const auto& step : state.steps.list) {
     const auto& type = step.type();
     if (state.done.contains(step.id) && plan.is_member(step.node) && type.changes() &&
@@ -156,6 +162,19 @@ bool waits_before_first_step(const playbook::Steps& steps) {
   return playbook::members_of(steps).empty() &&
          (!playbook::operation_of(steps).is_rolling ||
           playbook::has_effect(steps, playbook::Effect::reloads_config));
+}
+
+bool is_on_trial(const RunState& state, const Step& step) {
+  const bool has_restarted = std::ranges::any_of(state.steps.list, [&](const Step& one) {
+    return one.node == step.node && one.type().restarts_member() && state.done.contains(one.id);
+  });
+  if (!has_restarted || step.is_undo()) return false;
+  for (const auto* later : state.remaining_steps()) {
+    if (later->action == "soak" || (later->gate && later->gate->name == playbook::kCanaryGate))
+      return true;
+    if (later->is_of_member() && later->node != step.node) return asks_after_next_node(state);
+  }
+  return false;
 }
 
 Result<WaitResult> wait_for_approval_and_hold(Execution& run, const Step& next) {

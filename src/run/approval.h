@@ -16,6 +16,10 @@ enum class WaitResult {
 // before it retires a server.
 bool waits_before_first_step(const playbook::Steps& steps);
 
+// Returns whether the server of `step` has been restarted, and an approval or a soak will follow before
+// the next member is changed.
+bool is_on_trial(const RunState& state, const playbook::Step& step);
+
 // Waits for operator approval (--approve), and then for any hold to be released (--hold-while).
 // Waits only before a member's first change, so that no server is kept down (invariant I7), and is never
 // called during recovery or rollback. Leases are renewed while waiting. A signal, the deadline or a

@@ -17,6 +17,7 @@
 #include "platform/last_output.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
+#include "run/approval.h"
 #include "run/impact.h"
 
 #include <algorithm>
@@ -143,6 +144,7 @@ class StepRunner::ActionCall final : actions::RunServices {
     const auto& state = runner.recorder_.state();
     context.temp_node_expected = state.has_temp_node();
     context.has_node_failed = state.phase_of(step.node) == NodePhase::recovering;
+    context.is_on_trial = step.action == playbook::kAnalyzeCanary && is_on_trial(state, step);
     context.add_note = [&runner](const std::string& note) {
       runner.attempt_.notes.push_back(note);
     };
