@@ -229,7 +229,7 @@ class CanaryClients {
 
 base::Result<void> move_clients_to_canary(Context& context) {
   CanaryClients move(context);
-  const auto done = move.run();
+  auto done = move.run();
   if (!done && done.error().code == base::ErrorCode::canceled) return done;
   move.add_notes(done ? "" : done.error().what);
   return move.has_disconnected() ? wait_for_reconnects(context) : base::Result<void>();

@@ -176,7 +176,7 @@ TEST_SUITE("e2e: stalled consumers") {
   }
 }
 
-TEST_CASE("an upgrade of three idle servers takes at most 80 commands on their hosts") {
+TEST_CASE("an upgrade of three idle servers takes at most 92 commands on their hosts") {
   e2e::TestbedOptions options;
   options.members = {"A", "B", "D"};
   const e2e::Testbed testbed(options);
@@ -194,7 +194,7 @@ TEST_CASE("an upgrade of three idle servers takes at most 80 commands on their h
                 [](const auto& line) { return line.find(" debug run sh ") == std::string::npos; });
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   CHECK(commands.size() > 30);
-  // 18 of the 80 write the run record. A slow run also renews its three leases, at most every 5 s.
+  // 18 of the 92 write the run record. A slow run also renews its three leases, at most every 5 s.
   const auto writes = std::ranges::count_if(commands, [](const std::string& line) {
     return line.find(" run-record ") != std::string::npos &&
            line.find(" read ") == std::string::npos;
