@@ -4,8 +4,10 @@
 #include "base/wait.h"
 #include "platform/for_each_node_parallel.h"
 
+#include <algorithm>
 #include <mutex>
 #include <optional>
+#include <span>
 
 #include <fmt/core.h>
 
@@ -28,6 +30,18 @@ constexpr base::nanoseconds kInterestPollInterval = std::chrono::milliseconds(50
 // A busy server processes subscriptions late.
 constexpr base::nanoseconds kMissingDuration = std::chrono::seconds(3);
 constexpr std::size_t kMaxMissingSubscriptions = 5;  // maximum number reported as findings
+
+// Each server lists the subscriptions of all its peers, at about 1 KiB of memory each while natsctl
+// parses the response.
+std::size_t count_concurrent_servers(const Snapshot& now) {
+  constexpr std::int64_t kMaxPendingSubscriptions = 50'000;
+  std::int64_t most = 1;
+  for (const auto& [node, sample] : now.nodes) {
+    const auto count = sample.varz ? sample.varz->subscriptions.value_or(0) : 0;
+    if (count <= kMaxSubscriptions) most = std::max(most, count);
+  }
+  return static_cast<std::size_t>(std::max<std::int64_t>(1, kMaxPendingSubscriptions / most));
+}
 
 // Returns the stream that owns the subscription; nullptr if it is not a stream's. A stream
 // subscribes to its subjects and, as a mirror or with sources, to their delivery subjects.
@@ -92,7 +106,7 @@ Subscriptions fetch_subscriptions(const Poller& poller,
                                   const std::vector<const plan::Node*>& members) {
   Subscriptions subscriptions;
   std::mutex mutex;
-  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
+  const auto fetch = [&](const plan::Node& node) {
     auto interest = poller.interest(node.name);
     const std::lock_guard guard(mutex);
     if (!interest) {
@@ -111,7 +125,13 @@ Subscriptions fetch_subscriptions(const Poller& poller,
       subscriptions.unchecked[node.name] =
           "gateway subscriptions were not checked: versions before 2.10.26 do not list them";
     subscriptions.servers[node.name] = *std::move(interest);
-  });
+  };
+  const auto at_once = count_concurrent_servers(poller.cached());
+  for (auto rest = std::span(members); !rest.empty();) {
+    const auto some = rest.first(std::min(at_once, rest.size()));
+    platform::for_each_node_parallel({some.begin(), some.end()}, fetch);
+    rest = rest.subspan(some.size());
+  }
   return subscriptions;
 }
 
@@ -120,6 +140,7 @@ base::Result<std::pair<std::set<MissingInterest>, Subscriptions>> find_missing_s
   Subscriptions subscriptions;
   std::optional<std::set<MissingInterest>> missing;
   const auto have_all_arrived = [&] {
+    subscriptions = {};  // avoids holding two lists in memory
     subscriptions = fetch_subscriptions(poller, members);
     auto now = missing_interest(subscriptions.servers);
     std::erase_if(now, [&](const MissingInterest& one) {
