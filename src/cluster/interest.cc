@@ -49,8 +49,8 @@ bool is_unknown_to_peer(const Interest& server,
                         const std::set<std::string>& gateway_accounts) {
   if (!peer.accounts.contains(subscription.account)) return false;
   if (const auto route = peer.of_others.find(server.server_id); route != peer.of_others.end())
-    return !route->second.contains(subscription) &&
-           !route->second.contains({"", subscription.subject});
+    return !route->second.contains(fingerprint_of(subscription)) &&
+           !route->second.contains(fingerprint_of({"", subscription.subject}));
   const auto gateway = peer.of_gateways.find(server.gateway);
   if (gateway == peer.of_gateways.end() || !gateway_accounts.contains(subscription.account))
     return false;
@@ -59,6 +59,11 @@ bool is_unknown_to_peer(const Interest& server,
 }
 
 }  // namespace
+
+std::uint64_t fingerprint_of(const Subscription& subscription) {
+  static_assert(sizeof(std::size_t) == sizeof(std::uint64_t));
+  return std::hash<std::string>()(subscription.account + " " + subscription.subject);
+}
 
 std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers) {
   std::set<MissingInterest> missing;

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 // Subscription interest: the subjects that a server's own clients, streams and services subscribe
@@ -37,12 +38,16 @@ struct Subscriber {
   auto operator<=>(const Subscriber&) const = default;
 };
 
+// Returns a 64-bit hash. Each server knows the subscriptions of all its peers, and their texts would
+// take several times the memory.
+std::uint64_t fingerprint_of(const Subscription& subscription);
+
 struct Interest {
   std::string server_id = {};
   std::set<std::string> accounts = {};  // accounts on the server, except the system account
   std::map<Subscription, std::set<Subscriber>> own = {};
-  // Subscriptions learned from other servers, keyed by server ID.
-  std::map<std::string, std::set<Subscription>> of_others = {};
+  // The fingerprints of the subscriptions learned from other servers, keyed by server ID.
+  std::map<std::string, std::unordered_set<std::uint64_t>> of_others = {};
   std::string gateway = {};  // the cluster's gateway name; empty without gateways
   // Subscriptions learned from other clusters, keyed by gateway name and account. Omits accounts
   // whose messages are forwarded regardless of interest.

@@ -123,9 +123,9 @@ Result<void> add_others(Interest& interest, MonitoringClient& server) {
     auto& known = interest.of_others[route.remote_id];
     if (!route.account.empty() && !interest.accounts.contains(route.account)) continue;
     for (const auto& subject : route.subscriptions_list)
-      known.insert({route.account, subject});
+      known.insert(fingerprint_of({route.account, subject}));
     for (const auto& one : route.subscriptions_list_detail)
-      known.insert({subscription_account(route, one), one.subject});
+      known.insert(fingerprint_of({subscription_account(route, one), one.subject}));
   }
   return {};
 }

@@ -24,7 +24,7 @@ TEST_CASE("a subscription that has not propagated over a route is reported as mi
   cluster["A"].own[kOrders] = {kClient};
   CHECK(cluster::missing_interest(cluster) ==
         std::set<MissingInterest>{{"A", "B", kOrders, kClient}});
-  cluster["B"].of_others["1"] = {kOrders};
+  cluster["B"].of_others["1"] = {cluster::fingerprint_of(kOrders)};
   CHECK(cluster::missing_interest(cluster).empty());
 }
 
