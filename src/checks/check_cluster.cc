@@ -152,7 +152,7 @@ void check_outages(findings::Findings& found, const Input& input) {
     const auto* sample = input.now.find(node.name);
     if (!node.monitor || !diagnosis.is_unknown() || sample == nullptr ||
         sample->contact != cluster::Contact::no_access ||
-        !(node.executor.is_remote() || platform::uses_pod_template(node))) {
+        !(platform::traits_of(node.executor).is_behind_ssh || platform::uses_pod_template(node))) {
       found.push_back(report_diagnosis(input, diagnosis));
     } else if (!is_host_reported) {
       found.push_back(kTunnelFailed.at(

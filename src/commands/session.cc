@@ -9,6 +9,7 @@
 #include "output/console.h"
 #include "platform/platform.h"
 #include "platform/required_tools.h"
+#include "platform/runbook.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 
@@ -113,7 +114,7 @@ std::string Session::cluster_identity() const {
   for (const auto* list : {&plan.nodes, &plan.excluded_nodes}) {
     for (const auto& node : *list)
       servers.insert(base::join(
-          {node.name, node.client.text(), node.executor.host, node.executor.container}, " "));
+          {node.name, node.client.text(), node.executor.host, platform::service_name(node)}, " "));
   }
   if (target_) {
     for (const auto& node : plan.nodes) {

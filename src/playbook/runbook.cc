@@ -218,7 +218,6 @@ std::vector<ScriptMerger::Variable> server_variables(const RunbookInput& input) 
         {"ROUTE", node.route.text()},
         {"ROUTE_PORT", std::to_string(node.route.port)},
         {"SERVICE", input.service_name(node)},
-        {"CONTAINER", spec.container},
         {"CLUSTER", input.plan.cluster_of(node)},
         {"CONFIG", node.config.string()},
         {"PID_FILE", node.pid_file.string()},
