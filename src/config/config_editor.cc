@@ -196,12 +196,20 @@ Confinement ConfigEditor::confine(const std::filesystem::path& directory, TlsFil
 }
 
 void ConfigEditor::replace_paths(const Replace& replace) {
-  for_each_block(tree_, [&](ConfigValue& block) {
-    for (const auto key : kPathKeys) {
-      auto* path = block.find(key);
-      if (path && path->is(ConfigValue::Kind::text))
-        *path = ConfigValue::text(replace(path->as_text()));
-    }
+  const auto replace_in = [](ConfigValue& tree, const Replace& new_path) {
+    for_each_block(tree, [&](ConfigValue& block) {
+      for (const auto key : kPathKeys) {
+        auto* path = block.find(key);
+        if (path && path->is(ConfigValue::Kind::text))
+          *path = ConfigValue::text(new_path(path->as_text()));
+      }
+    });
+  };
+  std::map<std::string, std::string> replaced;
+  replace_in(tree_, [&](const std::string& path) { return replaced[path] = replace(path); });
+  // A path that differs between the two trees counts as set by a flag.
+  replace_in(tree_without_flags_, [&](const std::string& path) {
+    return replaced.contains(path) ? replaced.at(path) : path;
   });
 }
 

@@ -36,7 +36,8 @@ class ConfigEditor {
   using Replace = std::function<std::string(const std::string&)>;
 
   // Creates an editor that modifies `config` in place. `config` must outlive the editor.
-  explicit ConfigEditor(ServerConfig& config) : config_(config), tree_(config.tree_) {}
+  explicit ConfigEditor(ServerConfig& config)
+      : config_(config), tree_(config.tree_), tree_without_flags_(config.tree_without_flags_) {}
 
   void set_name(const std::string& name);
   void set_cluster_name(const std::string& name);
@@ -141,6 +142,7 @@ class ConfigEditor {
  private:
   const ServerConfig& config_;
   nats::ConfigValue& tree_;
+  nats::ConfigValue& tree_without_flags_;
 };
 
 }  // namespace config

@@ -3,6 +3,7 @@
 // Checks the catalog's reload rules against every real server in $NATS_SERVERS.
 #include "base/files.h"
 #include "base/text.h"
+#include "config/config_editor.h"
 #include "config/differences.h"
 #include "config/key_paths.h"
 #include "nats/config_writer.h"
@@ -242,6 +243,15 @@ TEST_SUITE("config: reload catalog") {
       CHECK(predict("2.14.5", support::server_config("", {flag}), next).restart_reasons.size() ==
             1);
     }
+  }
+
+  TEST_CASE("a relative certificate path in the file is not mistaken for a flag") {
+    const std::string tls = "tls { cert_file: n1/cert.pem, key_file: n1/key.pem }";
+    auto before = support::server_config(tls);
+    auto next = support::server_config(tls + ", ping_max: 3");
+    for (auto* one : {&before, &next})
+      config::ConfigEditor(*one).replace_paths([](const auto& path) { return "/srv/" + path; });
+    CHECK(predict("2.14.5", before, next).restart_reasons.empty());
   }
 
   TEST_CASE("unknown keys and changes that a reload would only seem to apply need a restart") {
