@@ -30,6 +30,20 @@ Error to_monitoring_error(Error error) {
   return error;
 }
 
+// Returns the ID of the only unnamed server that reports this address, or an empty string. /varz has the
+// advertised address, which may resolve only in the servers' own network.
+std::string find_unnamed_server(SystemAccount& system, const plan::Address& client) {
+  const auto responses = system.request_all("VARZ", Json::object(), SIZE_MAX, kPortTimeout);
+  if (!responses) return {};
+  std::vector<std::string> ids;
+  for (const auto& [server, varz] : *responses) {
+    if (server.name == server.id && varz["host"].text() == client.host &&
+        varz["port"].integer() == client.port)
+      ids.push_back(server.id);
+  }
+  return ids.size() == 1 ? ids.front() : "";
+}
+
 }  // namespace
 
 SystemMonitoringClient::SystemMonitoringClient(SystemAccount& system, plan::Node node)
@@ -76,8 +90,11 @@ Result<std::string> SystemMonitoringClient::find_server(base::nanoseconds timeou
   if (server.error().code != ErrorCode::not_found) return to_monitoring_error(server.error());
   // An unnamed server is identified through its client port.
   const auto info = net::fetch_server_info(net::client_address(node_), kPortTimeout);
-  if (!info || info->server_name != info->server_id) return unresponsive_error();
-  return remember(info->server_id);
+  if (info && info->server_name == info->server_id) return remember(info->server_id);
+  auto error = unresponsive_error();
+  if (info || error.code == ErrorCode::refused) return error;
+  const auto id = find_unnamed_server(system_, node_.client);
+  return id.empty() ? Result<std::string>(std::move(error)) : remember(id);
 }
 
 Error SystemMonitoringClient::unresponsive_error() const {

@@ -106,6 +106,25 @@ TEST_SUITE("cluster: system monitoring client") {
     }
   }
 
+  TEST_CASE("an unnamed server is found by its advertised address, even if that is out of reach") {
+    const support::ServerProcess other({.release = Release::real("2.10"), .monitored = true});
+    const plan::Address advertised{"127.0.0.1", other.monitor_port()};  // it sends no INFO
+    const support::ServerProcess server(
+        {.release = Release::real("2.10"),
+         .name = "",
+         .config = ThreeServers::config() + "client_advertise: '" + advertised.text() + "'"});
+    const auto password = server.dir().file("password", "sesame");
+    cluster::Poller poller(
+        base::current_clock(),
+        cluster::SystemSettings{{fmt::format("nats://127.0.0.1:{}", server.port())},
+                                {.user = "sys", .password = {.file = password}}});
+    poller.add({.name = "A", .client = advertised});
+    poller.add({.name = "B", .client = {"127.0.0.1", other.port()}});
+    support::eventually("A responds",
+                        [&] { return poller.fetch().nodes.at("A").varz.has_value(); });
+    CHECK_FALSE(poller.fetch().nodes.at("B").varz);
+  }
+
   TEST_CASE(
       "a stopped server is distinguished from an unresponsive one, and a restart is detected") {
     ThreeServers servers(Release::real("2.10"), false);
