@@ -5,6 +5,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "cluster/restart_risks.h"
 #include "config/config_editor.h"
 #include "plan/codec.h"
 #include "rehearsal/sandbox_certificates.h"
@@ -74,6 +75,7 @@ constexpr auto kGrace = std::chrono::seconds(1);
 constexpr auto kMaxStableFor = std::chrono::seconds(2);
 
 constexpr auto kMaxGap = std::chrono::seconds(30);
+constexpr int kAnyLoss = 1'000'000'000;  // the most that probe.max_lost allows
 
 void shorten_waits(plan::Policy& policy) {
   policy.drain.duration = kDrain;
@@ -226,6 +228,10 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   if (!plan.probe) plan.probe.emplace();
   // Relax the plan's limit, because all sandbox servers share one host.
   plan.probe->max_gap = std::max<base::nanoseconds>(plan.probe->max_gap, kMaxGap);
+  // Without a second server, a publisher may reconnect before its subscribers. The risk says so.
+  if (plan.nodes.size() == 1 &&
+      plan.policy.accept.covers(cluster::kSingleServer.id, plan.nodes.front().name))
+    plan.probe->max_lost = kAnyLoss;
 
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;

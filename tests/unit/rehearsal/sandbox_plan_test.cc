@@ -46,3 +46,22 @@ TEST_CASE("an account name cannot move the JetStream store out of the sandbox") 
   CHECK(is_accepted("team/orders"));
   CHECK_FALSE(is_accepted("a/../../../../../home"));
 }
+
+TEST_CASE("a rehearsal tolerates lost core messages only for an accepted single server") {
+  const auto max_lost = [](const std::vector<std::string>& names) {
+    const support::TempDir dir;
+    plan::Plan plan;
+    plan.policy.accept.add("single-server");
+    rehearsal::ClusterSnapshot cluster;
+    for (const auto& name : names) {
+      plan.nodes.emplace_back().name = name;
+      cluster.nodes.push_back({.name = name, .config = support::server_config("")});
+    }
+    const rehearsal::Releases releases{.before = {}, .path = {plan.release}};
+    const auto sandbox = rehearsal::make_sandbox({plan, cluster, releases}, dir.path());
+    REQUIRE(sandbox);
+    return sandbox->plan.probe->max_lost;
+  };
+  CHECK(max_lost({"A"}) > 0);
+  CHECK(max_lost({"A", "B"}) == 0);
+}
