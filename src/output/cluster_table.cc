@@ -19,7 +19,7 @@ namespace {
 
 std::string route_peer_name(const nats::RoutePeer& peer, const cluster::Snapshot& snapshot) {
   // A server without a name reports its ID as one.
-  if (const auto name = peer.remote_name.value_or(""); !name.empty() && name != peer.remote_id)
+  if (auto name = peer.remote_name.value_or(""); !name.empty() && name != peer.remote_id)
     return name;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.varz && sample.varz->server_id == peer.remote_id) return node;

@@ -33,8 +33,8 @@ class ReadSchedule {
 
  private:
   struct Range {
-    std::uint64_t first;
-    std::uint64_t last;
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
     std::size_t bytes = 0;  // of its previous message
   };
 
