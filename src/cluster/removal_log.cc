@@ -39,7 +39,8 @@ std::string describe_filters(const Json& config) {
 
 // Avoids parsing the many requests for information, whose responses are large.
 bool may_remove_data(std::string_view advisory) {
-  constexpr std::array kVerbs = {".DELETE.", ".PURGE.", ".UPDATE.", ".CREATE.", ".RESET."};
+  constexpr std::array kVerbs = {
+      ".DELETE.", ".PURGE.", ".UPDATE.", ".CREATE.", ".RESET.", ".RESTORE."};
   return std::ranges::any_of(
       kVerbs, [&](const char* verb) { return advisory.find(verb) != std::string_view::npos; });
 }
@@ -96,11 +97,16 @@ void RemovalLog::add_request(const RaftGroupView& account,
   const auto& config = (*response)["config"];
   if (operation == "STREAM.DELETE") {
     record(stream, Effect::deletes, time);
+  } else if (operation == "STREAM.CREATE" || operation == "STREAM.RESTORE") {
+    record(stream, Effect::creates, time);
   } else if (operation == "STREAM.MSG.DELETE") {
-    record(stream, Effect::deletes_message, time);
-  } else if (operation == "STREAM.PURGE" ||
-             (operation == "STREAM.UPDATE" && is_change(stream, describe_limits(config)))) {
-    record(stream, Effect::purges, time);
+    record(stream, Effect::deletes_messages, time, 1);
+  } else if (operation == "STREAM.PURGE") {
+    // A purge that finds nothing may repeat one whose response was lost.
+    const auto purged = (*response)["purged"].unsigned_integer();
+    record(stream, purged > 0 ? Effect::deletes_messages : Effect::may_empty, time, purged);
+  } else if (operation == "STREAM.UPDATE" && is_change(stream, describe_limits(config))) {
+    record(stream, Effect::may_empty, time);
   } else if (operation == "CONSUMER.DELETE" || operation == "CONSUMER.RESET") {
     record(stream, Effect::changes_consumers, time);
     if (const auto consumer = stream + "/" + subject->consumer; settings_.contains(consumer))
@@ -117,18 +123,22 @@ bool RemovalLog::is_change(const std::string& key, const std::string& settings) 
   return known == settings_.end() || std::exchange(known->second, settings) != settings;
 }
 
-void RemovalLog::record(const std::string& key, Effect effect, base::WallTime time) {
+void RemovalLog::record(const std::string& key,
+                        Effect effect,
+                        base::WallTime time,
+                        std::uint64_t messages) {
   auto& requests = requests_[key];
   const auto is_similar = [&](const Request& earlier) {
     return earlier.effect == effect && std::chrono::abs(time - earlier.time) < kResolution;
   };
   if (const auto similar = std::ranges::find_if(requests.rbegin(), requests.rend(), is_similar);
       similar != requests.rend()) {
-    ++similar->count;
+    similar->messages += messages;
+    similar->most_messages = std::max(similar->most_messages, messages);
     return;
   }
   std::erase_if(requests, [&](const Request& earlier) { return time - earlier.time > kRetention; });
-  requests.push_back({time, effect});
+  requests.push_back({time, effect, messages, messages});
 }
 
 bool RemovalLog::is_complete(const std::string& stream_key, base::WallTime since) const {
@@ -145,12 +155,14 @@ RemovalLog::Removals RemovalLog::find(const std::string& key, const Period& peri
   Removals found;
   const auto at = requests_.find(key);
   if (at == requests_.end()) return found;
-  for (const auto& [time, effect, count] : at->second) {
+  for (const auto& [time, effect, messages, most_messages] : at->second) {
     if (time < period.from || time > period.to) continue;
     found.is_deleted |= effect == Effect::deletes;
-    found.is_purged |= effect == Effect::purges;
+    found.is_created |= effect == Effect::creates;
+    found.may_be_emptied |= effect == Effect::may_empty;
     found.has_changed_consumers |= effect == Effect::changes_consumers;
-    if (effect == Effect::deletes_message) found.deleted_messages += count;
+    found.deleted_messages += messages;
+    found.largest_deletion = std::max(found.largest_deletion, most_messages);
   }
   return found;
 }

@@ -26,9 +26,11 @@ class RemovalLog {
   // What the requests of a period have done to one stream or consumer.
   struct Removals {
     bool is_deleted = false;
-    bool is_purged = false;              // or has different limits
+    bool is_created = false;
+    bool may_be_emptied = false;         // a request may have removed any number of messages
     bool has_changed_consumers = false;  // which matters to work queue and interest streams
-    std::uint64_t deleted_messages = 0;
+    std::uint64_t deleted_messages = 0;  // by deletions and purges
+    std::uint64_t largest_deletion = 0;  // the most messages that one of them has removed
   };
 
   // Remembers the current settings, so that a request that repeats them does not count as a change.
@@ -48,12 +50,13 @@ class RemovalLog {
   Removals find(const std::string& key, const Period& period) const;
 
  private:
-  enum class Effect { deletes, purges, changes_consumers, deletes_message };
+  enum class Effect { creates, deletes, may_empty, changes_consumers, deletes_messages };
 
   struct Request {
     base::WallTime time;
     Effect effect = Effect::deletes;
-    std::uint64_t count = 1;  // of similar requests at about that time
+    std::uint64_t messages = 0;  // deleted by this request, and by similar ones at about that time
+    std::uint64_t most_messages = 0;  // deleted by one of them
   };
 
   struct Watch {
@@ -63,7 +66,10 @@ class RemovalLog {
   };
 
   void add_request(const RaftGroupView& account, const base::Json& advisory, base::WallTime time);
-  void record(const std::string& key, Effect effect, base::WallTime time);
+  void record(const std::string& key,
+              Effect effect,
+              base::WallTime time,
+              std::uint64_t messages = 0);
   bool is_change(const std::string& key, const std::string& settings);
 
   mutable std::mutex mutex_;

@@ -25,7 +25,7 @@ using Period = cluster::RemovalLog::Period;
 constexpr auto kMaxRestartTime = std::chrono::minutes(15);
 // Allows for the delivery of an advisory, and for the clocks of different servers.
 constexpr auto kAdvisoryDelay = std::chrono::seconds(2);
-// A server that stops may delete a few messages without responding.
+// A server that stops may carry out a few deletions or purges without responding.
 constexpr std::uint64_t kMaxUnansweredDeletions = 10;
 
 // Returns the stream key for a consumer, or the account key for a stream.
@@ -216,9 +216,11 @@ class RestartComparison {
     const auto& stream = *now->replicas.front().stream;
     const bool is_replaced = now->created() > held_.taken;
     const bool removes_on_ack = stream.config.retention != "limits";
-    if (nats::is_internal(stream) || requests.is_purged ||
-        (removes_on_ack && requests.has_changed_consumers) ||
-        (is_replaced && !is_lasting(first_.streams, key)))
+    // The meta group also creates a stream again, if the server has lost it.
+    const bool may_be_replaced_by_client = is_replaced && !is_lasting(first_.streams, key) &&
+                                           (requests.is_created || !is_observed(key));
+    if (nats::is_internal(stream) || requests.may_be_emptied || may_be_replaced_by_client ||
+        (removes_on_ack && requests.has_changed_consumers))
       return {};
     // The acks of mirrors and sources are neither requests nor listed in /jsz.
     const bool may_have_hidden_removals = held.removed > 0 || !first_.streams.contains(key);
@@ -226,7 +228,7 @@ class RestartComparison {
 
     const bool is_reset = is_replaced && now->replicas.size() == 1 && stream.state.last_seq == 0;
     const auto deleted =
-        requests.deleted_messages > 0 ? requests.deleted_messages + kMaxUnansweredDeletions : 0;
+        requests.deleted_messages + kMaxUnansweredDeletions * requests.largest_deletion;
     const auto missing =
         is_reset ? held.messages
                  : base::excess(cluster::count_unexplained_removals(held, *now), deleted);

@@ -203,6 +203,27 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
+  TEST_CASE_FIXTURE(ObservedRestart, "a purge explains only about as many messages as it reports") {
+    stop();
+    remove_oldest(60);
+    request("STREAM.PURGE.ORDERS", R"({"success": true, "purged": 2})");
+    start();
+    CHECK(has(losses(), "stream APP/ORDERS is missing 38 of its 100 messages"));
+    request("STREAM.PURGE.ORDERS", R"({"success": true, "purged": 58})");
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart,
+                    "the deletion of other streams does not explain an empty one") {
+    stop([&] { jetstream.streams.pop_back(); });
+    stream().first = stream().last = stream().messages = 0;
+    stream().created = kAfterTheStop;
+    start();
+    CHECK(has(losses(), "is missing 100 of its 100 messages"));
+    request("STREAM.CREATE.ORDERS");  // after a deletion that got no response
+    CHECK(losses() == "");
+  }
+
   TEST_CASE_FIXTURE(ObservedRestart, "deletions and changed limits explain missing data") {
     stop();
     SUBCASE("messages") {
