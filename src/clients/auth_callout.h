@@ -23,13 +23,13 @@ inline constexpr std::string_view kAuthCalloutSubject = "$SYS.REQ.USER.AUTH";
 extern const findings::Kind kAuthCallout;
 
 // The locations of an auth callout service's instances. Maps each node name to the connection ID of
-// one instance connected to that node.
+// one instance connected to that node, or of the leaf node that leads to it.
 using CalloutInstances = std::map<std::string, std::uint64_t>;
 
 using AuthCallouts = std::map<std::string, CalloutInstances>;  // by account
 
 // Finds the auth callout services on all responding servers, even those with too many subscriptions
-// to list. Does not find instances behind a leaf node. Returns an error if any request fails.
+// to list, and behind their leaf nodes. Returns an error if any request fails.
 base::Result<AuthCallouts> find_auth_callouts(const cluster::Poller& poller);
 
 }  // namespace clients

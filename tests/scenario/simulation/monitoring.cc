@@ -332,7 +332,7 @@ Json monitor(const World& world,
     auto matches = Json::array();
     add_built_in_imports(matches, host, options);
     for (const auto& client : world.clients) {
-      if (client.host == host.name &&
+      if (client.host == host.name && client.connection.kind != "Leafnode" &&
           base::contains(client.connection.subscriptions_list, options["test"].text()))
         matches.push(Json::object({{"subject", options["test"]}, {"cid", client.connection.cid}}));
     }
@@ -352,7 +352,8 @@ Json monitor(const World& world,
         leafs.push(Json::object({{"id", client.connection.cid},
                                  {"name", client.connection.name},
                                  {"account", "$G"},
-                                 {"is_spoke", false}}));
+                                 {"is_spoke", false},
+                                 {"subscriptions_list", client.connection.subscriptions_list}}));
     }
     response.set("leafs", leafs);
   } else if (endpoint != "gatewayz") {
