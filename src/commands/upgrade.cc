@@ -23,6 +23,7 @@
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
 #include "run/approval.h"
+#include "run/exit_watch.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -435,10 +436,10 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
       return pause_between_hops(settings, *reason, state, session.plan);
 
     options.inherited = controls_for_next_hop(state);
-    auto hop = run_next_hop(
-        session,
-        {.yes = true, .inherited = findings::with_id(state.findings, kServerMissing.id)},
-        options);
+    auto inherited = findings::with_id(state.findings, kServerMissing.id);
+    const auto now = session.poller->fetch(cluster::Freshness::health());
+    findings::append(inherited, run::find_crashes_since(state, now, session.executors));
+    auto hop = run_next_hop(session, {.yes = true, .inherited = std::move(inherited)}, options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
     last = proxy.after(std::get<RunSummary>(std::move(hop)));
   }

@@ -224,4 +224,23 @@ actions::StepResult ExitWatch::check_no_crash() const {
   return {};
 }
 
+findings::Findings find_crashes_since(const RunState& last_hop,
+                                      const cluster::Snapshot& now,
+                                      const platform::Executors& executors) {
+  findings::Findings found;
+  for (const auto& [node, server] : last_hop.servers) {
+    // The checks report a server that is still down.
+    const auto* sample = now.find(node);
+    if (!sample || !sample->varz || sample->varz->server_id == server.server_id) continue;
+    ServerExited exited{.server = server, .was_changed = has_change(last_hop, node, server)};
+    if (is_known(server.process) && executors.contains(node)) {
+      if (const auto exit = executors.at(node)->find_exit(server.process)) exited.exit = *exit;
+    }
+    if (!exited.is_evidence_against_change()) continue;
+    found.push_back(kServerCrashed.at(
+        node, describe_exit(node, exited) + ".", "Check its log before you upgrade any further."));
+  }
+  return found;
+}
+
 }  // namespace run

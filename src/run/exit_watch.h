@@ -71,4 +71,9 @@ class ExitWatch {
   bool is_updating_ = false;                    // a request to a platform may report progress
 };
 
+// Returns a risk for each member that has crashed since the run `last_hop` of an upgrade path ended.
+findings::Findings find_crashes_since(const RunState& last_hop,
+                                      const cluster::Snapshot& now,
+                                      const platform::Executors& executors);
+
 }  // namespace run
