@@ -25,7 +25,7 @@ findings::Findings check_platforms(const Input& input) {
     auto& executor = *input.executors.at(node.name);
     platform::ConfigSummary summary;
     if (const auto& config = input.configs.at(node.name))
-      summary = {config->lame_duck().duration, config->jetstream().enabled};
+      summary = {config->lame_duck().duration, config->jetstream().enabled, config->pid_file()};
     auto found = executor.audit(summary);
     return found ? *found : findings::Findings{host_unreachable(node.name, found.error())};
   });

@@ -192,8 +192,12 @@ std::string ServerConfig::log_file() const {
   return text_at(tree_, "log_file");
 }
 
+std::string ServerConfig::pid_file() const {
+  return text_at(tree_, "pid_file");
+}
+
 std::vector<std::string> ServerConfig::output_files() const {
-  std::vector<std::string> paths = {log_file(), text_at(tree_, "pid_file")};
+  std::vector<std::string> paths = {log_file(), pid_file()};
   std::erase(paths, "");
   return paths;
 }

@@ -139,6 +139,7 @@ class ServerConfig {
 
   // Returns the paths of the log file and the PID file, if configured.
   std::vector<std::string> output_files() const;
+  std::string pid_file() const;  // empty if there is none
   std::string log_file() const;  // empty if logging to stderr or syslog
 
   // ---- Connections

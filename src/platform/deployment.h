@@ -14,6 +14,7 @@ namespace platform {
 struct ConfigSummary {
   base::nanoseconds lame_duck_duration = std::chrono::minutes(2);
   bool has_jetstream = false;
+  std::optional<std::string> pid_file = {};  // empty if it sets none; absent if it cannot be read
 };
 
 // Describes how an operator can permanently remove a server that natsctl does not remove itself,

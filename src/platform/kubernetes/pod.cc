@@ -269,12 +269,17 @@ bool has_lame_duck_prestop(const Json& container) {
   return starts_lame_duck(container["lifecycle"]["preStop"]);
 }
 
-std::string signal_target(const Json& container, const plan::fs::path& pid_file) {
+std::string prestop_pid_file(const Json& container) {
   static const std::regex kPidFile(R"(ldm=(/[\w./-]+))");
-  if (!pid_file.empty()) return pid_file.string();
   const auto hook = container["lifecycle"]["preStop"].dump();
   std::smatch match;
-  return std::regex_search(hook, match, kPidFile) ? match.str(1) : "1";
+  return std::regex_search(hook, match, kPidFile) ? match.str(1) : "";
+}
+
+std::string signal_target(const Json& container, const plan::fs::path& pid_file) {
+  if (!pid_file.empty()) return pid_file.string();
+  const auto of_hook = prestop_pid_file(container);
+  return of_hook.empty() ? "1" : of_hook;
 }
 
 const Json& container_in(const Json& spec, const std::string& name) {

@@ -131,6 +131,9 @@ std::string active_release(const StatefulSet& set, const PodRecord& record);
 // Source: k8s/helm/charts/nats, stateful-set.
 bool has_lame_duck_prestop(const base::Json& container);
 
+// Returns the PID file that the preStop hook passes to `nats-server --signal`; empty if none.
+std::string prestop_pid_file(const base::Json& container);
+
 // Returns the process argument for `nats-server --signal` in the container: `pid_file` if it is
 // set, else the PID file in the preStop hook, else "1". The server is not PID 1 if the containers
 // share a process namespace, as they do with the official chart's reloader.

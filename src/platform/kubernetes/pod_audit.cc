@@ -30,6 +30,16 @@ const findings::Kind kPodProbes(
                     "time. The official chart allows 90 attempts, ten seconds apart.",
      .source = "nats-server server/monitor.go"});
 
+const findings::Kind kPreStopFails(
+    {.id = "prestop-fails",
+     .severity = findings::Severity::risk,
+     .why = "The server would skip lame duck mode, and disconnect its clients at once.",
+     .explanation = "The preStop hook reads the server's process ID from a file. Neither the "
+                    "server's config nor its command names that file, so the hook fails, and "
+                    "Kubernetes stops the server with SIGTERM. Accept this risk if a script in "
+                    "your image writes the file.",
+     .source = "nats-server server/opts.go, maybeReadPidFile"});
+
 const findings::Kind kRolloutInProgress(
     {.id = "rollout-in-progress",
      .severity = findings::Severity::error,
@@ -113,6 +123,21 @@ void check_pod_stop(AuditReport& report,
                          base::format_duration(grace),
                          base::format_duration(lame_duck_duration)),
              "Increase terminationGracePeriodSeconds, or shorten lame_duck_duration.");
+}
+
+// Compares only the names, because images often link /var/run to /run.
+void check_prestop_pid_file(AuditReport& report,
+                            const Json& container,
+                            const ConfigSummary& config) {
+  const auto file = prestop_pid_file(container);
+  const auto name = plan::fs::path(file).filename().string();
+  const auto command = container["command"].dump() + container["args"].dump();
+  if (file.empty() || !config.pid_file || plan::fs::path(*config.pid_file).filename() == name ||
+      command.find(name) != std::string::npos)
+    return;
+  report.add(kPreStopFails,
+             fmt::format("The preStop hook reads {}, but the server does not write it.", file),
+             fmt::format("Add `pid_file: {}` to the server's config, and reload it.", file));
 }
 
 void check_probes(AuditReport& report, const Json& container, const PodAuditContext& context) {
@@ -216,6 +241,7 @@ findings::Findings audit_pod(const StatefulSet& set,
   // The existing Pod will be stopped, and its spec may differ from the current template.
   const auto& spec = pod ? pod->object["spec"] : template_of(set);
   check_pod_stop(report, spec, node, context.config.lame_duck_duration);
+  check_prestop_pid_file(report, container_in(spec, node.executor.container), context.config);
   if (pod) check_address(report, *pod, node, context);
   return report.found;
 }

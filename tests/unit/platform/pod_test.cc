@@ -214,6 +214,21 @@ TEST_SUITE("platform: pods") {
     CHECK(problem_ids(audit_pod(set_of(), pod_of(reported), named, healthy_context())).empty());
   }
 
+  TEST_CASE("a preStop hook that reads a PID file that nothing writes is a risk") {
+    auto around = healthy_context();
+    const auto problems = [&](const Json& pod) {
+      return problem_ids(audit_pod(set_of(), pod_of(pod), node(), around));
+    };
+    around.config.pid_file = "/run/nats/nats.pid";
+    CHECK(problems(recorded("pod")).empty());
+    for (const auto* other : {"", "/tmp/server.pid"}) {
+      around.config.pid_file = other;
+      CHECK(problems(recorded("pod")) == Ids{"prestop-fails"});
+    }
+    const std::vector<std::string> arguments = {"--pid", "/var/run/nats/nats.pid"};
+    CHECK(problems(with_container(recorded("pod"), "args", arguments)).empty());
+  }
+
   TEST_CASE("probes that would kill a JetStream server during catch-up are reported") {
     const auto get = Json::object({{"path", "/healthz"}, {"port", 8222}});
     const auto probe =
