@@ -237,11 +237,11 @@ findings::Findings audit_pod(const StatefulSet& set,
   check_owner(of_set, set);
   check_probes(of_set, container_in(template_of(set), node.executor.container), context);
   check_rollout(of_set, set, context.pods);
-  AuditReport report{node.name, std::move(of_set.found)};
   // The existing Pod will be stopped, and its spec may differ from the current template.
   const auto& spec = pod ? pod->object["spec"] : template_of(set);
+  check_prestop_pid_file(of_set, container_in(spec, node.executor.container), context.config);
+  AuditReport report{node.name, std::move(of_set.found)};
   check_pod_stop(report, spec, node, context.config.lame_duck_duration);
-  check_prestop_pid_file(report, container_in(spec, node.executor.container), context.config);
   if (pod) check_address(report, *pod, node, context);
   return report.found;
 }

@@ -111,7 +111,8 @@ std::string HelmRelease::stored(const std::string& password) const {
 void HelmRelease::commit(const Values& next, Objects objects) {
   values = next;
   auto config =
-      "server_name: $SERVER_NAME\nport: 4222\nhttp_port: 8222\nlame_duck_duration: 30s\n" +
+      "server_name: $SERVER_NAME\nport: 4222\nhttp_port: 8222\nlame_duck_duration: 30s\n"
+      "pid_file: /var/run/nats/nats.pid\n" +
       values.setting + "\n";
   config +=
       "resolver_tls { cert_file: /etc/nats-certs/tls.crt, key_file: /etc/nats-certs/tls.key }\n";
