@@ -20,8 +20,12 @@ void read_findings(RunOutput& output, const base::Json& list) {
     if (finding.severity == findings::Severity::note || json["accepted"].boolean()) continue;
     (finding.severity == findings::Severity::error ? errors : risks)
         .push_back(findings::to_line(finding));
-    if (finding.severity == findings::Severity::risk)
-      output.risks.push_back(findings::entry_for(finding));
+    if (finding.severity != findings::Severity::risk) continue;
+    // Equal findings are merged, and each of their subjects needs its own entry.
+    auto subjects = json["subjects"].texts();
+    if (subjects.empty()) subjects = {finding.subject};
+    for (const auto& subject : subjects)
+      output.risks.push_back(findings::entry_for({.id = finding.id, .subject = subject}));
   }
   if (!errors.empty()) output.risks.clear();
   if (!errors.empty() || !risks.empty())

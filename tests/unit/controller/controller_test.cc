@@ -399,4 +399,11 @@ TEST_SUITE("controller: the output of a run") {
     CHECK(output.risks.empty());
     CHECK(output.text == "C. [c]");
   }
+
+  TEST_CASE("a risk that several servers share is accepted for each of them") {
+    controller::RunOutput output;
+    output.add(
+        R"({"reason":"findings","findings":[{"id":"a","severity":"risk","subject":"n0, n1","subjects":["n0","n1"]}]})");
+    CHECK(output.risks == Entries{"a:n0", "a:n1"});
+  }
 }
