@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/listeners.h"
 
-#include "base/files.h"
 #include "base/injected.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -11,11 +10,13 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
+#include <fstream>
 #include <iterator>
 #include <set>
 
 #include <arpa/inet.h>
 #include <dirent.h>
+#include <fmt/core.h>
 #include <ifaddrs.h>
 #include <unistd.h>
 
@@ -38,14 +39,46 @@ std::vector<std::string> split_words(std::string_view line) {
   return {std::istream_iterator<std::string>(in), std::istream_iterator<std::string>()};
 }
 
+std::optional<std::uint64_t> socket_at(const fs::path& descriptor) {
+  std::error_code unreadable;
+  const auto target = fs::read_symlink(descriptor, unreadable).string();
+  if (!target.starts_with("socket:[")) return std::nullopt;
+  const auto inode = base::parse_int(std::string_view(target).substr(8, target.size() - 9));
+  return inode ? std::optional(static_cast<std::uint64_t>(*inode)) : std::nullopt;
+}
+
+// Tries the lowest descriptors of each process first, because a server opens its listeners early.
 std::optional<int> find_socket_owner(std::uint64_t inode) {
+  constexpr int kFirstDescriptors = 16;
+  std::vector<int> pids;
   std::error_code failed;
   for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
        at.increment(failed)) {
-    const auto pid = base::parse_int(at->path().filename().string());
-    if (pid && read_sockets(static_cast<int>(*pid)).contains(inode)) return static_cast<int>(*pid);
+    if (const auto pid = base::parse_int(at->path().filename().string()))
+      pids.push_back(static_cast<int>(*pid));
   }
-  return std::nullopt;
+  const auto has_it_early = [&](int pid) {
+    if (!base::read_binary_path(pid).filename().string().starts_with("nats-")) return false;
+    for (int number = 0; number < kFirstDescriptors; ++number) {
+      if (socket_at(fmt::format("/proc/{}/fd/{}", pid, number)) == inode) return true;
+    }
+    return false;
+  };
+  auto owner = std::ranges::find_if(pids, has_it_early);
+  if (owner == pids.end())
+    owner = std::ranges::find_if(pids, [&](int pid) { return read_sockets(pid).contains(inode); });
+  return owner == pids.end() ? std::nullopt : std::optional(*owner);
+}
+
+// The kernel lists the listeners first, and takes long for the connections.
+std::string read_listener_lines(const char* file) {
+  std::ifstream table(file);
+  std::string lines;
+  std::string line;
+  std::getline(table, line);  // the heading
+  while (std::getline(table, line) && line.find(kListening) != std::string::npos)
+    lines += line + "\n";
+  return lines;
 }
 
 // Returns an empty text for an address that is neither IPv4 nor IPv6.
@@ -116,9 +149,7 @@ std::vector<Listener> all_listeners() {
   if (auto* network = base::Injected<Network>::get()) return network->listeners();
   std::vector<Listener> result;
   for (const auto* file : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
-    const auto text = base::read_file(file);
-    if (!text) continue;
-    for (auto& listener : parse_listeners(*text))
+    for (auto& listener : parse_listeners(read_listener_lines(file)))
       result.push_back(std::move(listener));
   }
   return result;
@@ -160,12 +191,7 @@ std::set<std::uint64_t> read_sockets(int pid) {
   std::error_code failed;
   for (fs::directory_iterator at(directory, failed), end; !failed && at != end;
        at.increment(failed)) {
-    std::error_code unreadable;
-    const auto target = fs::read_symlink(at->path(), unreadable).string();
-    if (!target.starts_with("socket:[")) continue;
-    if (const auto inode = base::parse_int(std::string_view(target).substr(8, target.size() - 9))) {
-      result.insert(static_cast<std::uint64_t>(*inode));
-    }
+    if (const auto inode = socket_at(at->path())) result.insert(*inode);
   }
   return result;
 }

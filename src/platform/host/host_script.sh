@@ -122,6 +122,10 @@ find_socket_owner() { # INODE PID...: sets `found` to the PID of the process tha
   [ $# -gt 1 ] || return 1
   inode=$1
   shift
+  # A server opens its listeners early, and may have thousands of other descriptors. A further slash would be part of a file's name.
+  ask first_descriptors "$@" 2>/dev/null
+  found=$(echo "$reply" | awk -F/ -v socket="socket:[$inode]" 'NF == 5 && split($5, link, " ") == 3 && link[3] == socket { print $3; exit }')
+  is_number "$found" && return
   found=$newline$(sockets_in '' "$@")$newline
   case $found in *" $inode$newline"*) found=${found%%" $inode$newline"*} found=${found##*"$newline"} ;; *) found=''; false ;; esac
 }
@@ -266,7 +270,8 @@ find_supervisor() {
 find_pid_files() {
   read_identity "$1" 2>/dev/null || return 0
   as_user "$identity" env PATH="$PATH" timeout 5 find /run/ "/proc/$1/cwd/" -xdev -maxdepth 2 -name '*.pid' -type f -size -2 \
-    -exec grep -qxF "$1" {} \; -exec readlink -f {} \; 2>/dev/null | sed 's/^/pid_file /'
+    -exec sh -c 'for at; do line=; read -r line <"$at"; [ "$line" != "$0" ] || readlink -f "$at"; done' "$1" {} + 2>/dev/null |
+    sed 's/^/pid_file /'
 }
 
 # PID -> "output STREAM ID FILE" for stdout (1) and stderr (2). ID is DEVICE:INODE, or "-" if it cannot be opened again: a pipe, a

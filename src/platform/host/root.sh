@@ -202,6 +202,15 @@ op_descriptors() { # PID...: with a second operand, ls prints headings
   QUOTING_STYLE=escape exec ls -ln /dev/null "$@"
 }
 
+op_first_descriptors() { # PID...: the same for the lowest ones, each with its path
+  paths=''
+  for pid; do
+    check_number "$pid"
+    for number in 3 4 5 6 7 8 9 10 11 12 13 14 15; do paths="$paths /proc/$pid/fd/$number"; done
+  done
+  QUOTING_STYLE=escape exec ls -ldn $paths
+}
+
 op_keep() { # PID FILE: copies the binary of the process. Whoever could modify the original can modify the copy, so `guard` can tell.
   check_number "$1"
   exec <"/proc/$1/exe"
@@ -448,7 +457,7 @@ capture() {
 # its stderr. "spawn" does that in the background, and replies with the PID, for which "reap" waits.
 perform() {
   output=''
-  case $2 in writers | inspect | compare | proc | descriptors | systemctl) ;; *) safe_directories=$newline ;; esac
+  case $2 in writers | inspect | compare | proc | descriptors | first_descriptors | systemctl) ;; *) safe_directories=$newline ;; esac
   case $1:$2 in
     reap:*) wait "$2" 2>/dev/null ;;
     stream,merged:*) (shift && run_operation "$@") 2>&1 ;;

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/descriptor.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "net/listeners.h"
+#include "net/socket.h"
 #include "net/transport.h"
 #include "platform/host/host_executor.h"
 #include "platform/host/process_audit.h"
 #include "platform/host/systemd_unit.h"
 #include "tests/support/findings.h"
+#include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/platform/audit_findings.h"
 
 #include <set>
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 namespace {
 
@@ -102,6 +109,27 @@ TEST_SUITE("platform: hosts") {
     CHECK(facts.running->command == std::vector<std::string>{"nats-server", "-c", "/a b.conf"});
     CHECK(facts.running->release == "2.9.10");
     CHECK(platform::read_facts(*answer, "/another").running->release == "");
+  }
+
+  TEST_CASE("the process behind a port is found, however many files it had open before") {
+    const int port = support::free_port();
+    base::Descriptor first(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const auto address = net::socket_addresses({"127.0.0.1", port});
+    REQUIRE(::bind(*first, address->ai_addr, address->ai_addrlen) == 0);
+    REQUIRE(::listen(*first, 1) == 0);
+    const base::Descriptor late(::fcntl(*first, F_DUPFD_CLOEXEC, 200));
+    SUBCASE("few") {}
+    SUBCASE("many") {
+      first = base::Descriptor();
+    }
+
+    const support::TempDir dir;
+    plan::Node node{.name = "A", .client = {"127.0.0.1", port}};
+    node.executor.dir = dir / "A";
+    CHECK(net::listener_on(node.client) == ::getpid());
+    const auto facts = platform::HostExecutor(node, net::local_transport()).facts();
+    REQUIRE((facts && facts->running));
+    CHECK(facts->running->id.pid == ::getpid());
   }
 
   TEST_CASE("a record applies only to the process with its PID and start time") {

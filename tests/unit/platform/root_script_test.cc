@@ -130,6 +130,9 @@ auto other_attacks() {
        "start $attacker /bin/sh; root proc $pid exe readlink; refused proc $pid fd/1 cat;"
        "refused proc $pid mem cat; refused proc $pid cwd/victim/file cat;"
        "refused proc $pid/cwd exe cat"},
+      {"first_descriptors",
+       "start $attacker /bin/sh; root first_descriptors $pid || :; refused first_descriptors "
+       "$pid/cwd"},
       {"descriptors",
        "start $attacker /bin/sh; root descriptors $pid; refused descriptors $pid/cwd"},
       {"signal", "refused signal CONT -1; refused signal CONT ''"},
