@@ -71,10 +71,8 @@ base::WallTime earliest_server_time(const cluster::Snapshot& now) {
 
 }  // namespace
 
-base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& stream,
-                                                  const cluster::Snapshot& servers) {
-  if (!apis_.contains(stream.domain))
-    apis_.emplace(stream.domain, cluster::open_api(plan_, poller_, servers, stream.domain));
+// Called on several threads.
+base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& stream) {
   auto& api = apis_.at(stream.domain);
   if (!api) return api.error();
   if (!TRY(api->has(stream)))
@@ -118,10 +116,23 @@ void Observer::subscribe(const std::string& busy_node) {
   std::set<std::pair<std::string, std::string>> accounts;
   const auto groups = cluster::shared_raft_groups(now);
   poller_.removals()->remember_settings(*groups);
+  std::vector<const cluster::RaftGroupView*> streams;  // one of each account
   for (const auto& [key, group] : *groups) {
     if (!accounts.emplace(group.domain, group.account).second) continue;
-    if (accounts.size() > max_accounts || !subscribe_to_account(group, servers))
+    if (accounts.size() > max_accounts) {
       unobserved_.insert(group.account);
+      continue;
+    }
+    streams.push_back(&group);
+    if (!apis_.contains(group.domain))
+      apis_.emplace(group.domain, cluster::open_api(plan_, poller_, servers, group.domain));
+  }
+  const auto subscribed =
+      base::map_concurrently(streams, cluster::max_concurrent_accounts(), [&](const auto* stream) {
+        return subscribe_to_account(*stream);
+      });
+  for (std::size_t i = 0; i < streams.size(); ++i) {
+    if (!subscribed[i]) unobserved_.insert(streams[i]->account);
   }
 }
 

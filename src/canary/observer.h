@@ -59,8 +59,7 @@ class Observer {
     std::vector<ApiCall> conflicts;
   };
 
-  base::Result<void> subscribe_to_account(const cluster::RaftGroupView& stream,
-                                          const cluster::Snapshot& servers);
+  base::Result<void> subscribe_to_account(const cluster::RaftGroupView& stream);
 
   const plan::Plan& plan_;
   const cluster::Poller& poller_;

@@ -109,32 +109,47 @@ JetStreamApi JetStreamApi::of_some_accounts(const std::vector<std::string>& serv
 
 void JetStreamApi::close_idle_connections() {
   const auto limit = max_concurrent_accounts();
-  for (auto at = connections_.begin(); at != connections_.end() && connections_.size() >= limit;)
+  for (auto at = connections_.begin();
+       at != connections_.end() && connections_.size() + opening_ >= limit;)
     at = at->second.use_count() == 1 ? connections_.erase(at) : at + 1;
 }
 
+Result<net::ConnectSettings> JetStreamApi::settings_of(const std::string& account) {
+  if (!access_) {
+    if (!credentials_.contains(account))
+      return Error(ErrorCode::refused, "there is no credentials file for this account");
+    return settings_for(servers_, credentials_.at(account));
+  }
+  auto settings = settings_for(access_->servers, access_->auth);
+  settings.auth.user = access_user_of(account);
+  if (!generated_) generated_ = TRY(access_->generated());
+  settings.generated = *generated_;
+  return settings;
+}
+
+// Opening a connection takes several round trips, so those of different accounts open concurrently.
 Result<JetStreamApi::Connection> JetStreamApi::connection_to(const std::string& account) {
   if (!access_ && credentials_.empty()) return connections_.front().second;
-  const std::lock_guard lock(*mutex_);
+  std::unique_lock lock(*mutex_);
+  auto& of_account = connecting_[account];
+  lock.unlock();
+  const std::lock_guard connecting(of_account);
+  lock.lock();
   const auto known =
       std::ranges::find_if(connections_, [&](const auto& one) { return one.first == account; });
   if (known != connections_.end()) {
     std::rotate(known, known + 1, connections_.end());
     return connections_.back().second;
   }
-  net::ConnectSettings settings;
-  if (access_) {
-    settings = settings_for(access_->servers, access_->auth);
-    settings.auth.user = access_user_of(account);
-    if (!generated_) generated_ = TRY(access_->generated());
-    settings.generated = *generated_;
-  } else if (credentials_.contains(account)) {
-    settings = settings_for(servers_, credentials_.at(account));
-  } else {
-    return Error(ErrorCode::refused, "there is no credentials file for this account");
-  }
+
+  const auto settings = TRY(settings_of(account));
   close_idle_connections();
-  Connection connection = TRY(net::NatsConnection::open(settings));
+  ++opening_;
+  lock.unlock();
+  auto opened = net::NatsConnection::open(settings);
+  lock.lock();
+  --opening_;
+  Connection connection = TRY(std::move(opened));
   connections_.emplace_back(account, connection);
   return connection;
 }

@@ -109,6 +109,7 @@ class JetStreamApi {
   using Connection = std::shared_ptr<net::NatsConnection>;
 
   base::Result<Connection> connection_to(const std::string& account);
+  base::Result<net::ConnectSettings> settings_of(const std::string& account);
   void close_idle_connections();
   base::Result<std::vector<std::string>> list_names(const std::string& account,
                                                     const std::string& subject,
@@ -126,6 +127,8 @@ class JetStreamApi {
   std::optional<net::GeneratedCredentials> generated_;                  // used with access_
   std::vector<std::pair<std::string, Connection>> connections_;         // least recently used first
   std::vector<Connection> subscribed_;
+  std::map<std::string, std::mutex> connecting_;  // by account; held while its connection opens
+  std::size_t opening_ = 0;                       // connections that are not in `connections_` yet
 };
 
 }  // namespace cluster
