@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "base/workers.h"
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/damage.h"
 #include "cluster/diagnosis.h"
@@ -315,7 +316,13 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
 // Modifies a copy of the session, because a peer marked as down may have reconnected by the next
 // call.
 int print_status(Session session, LiveRun& live_run) {
-  session.poller->refresh();  // some diagnoses compare two samples
+  run::Leases::Status unfinished;
+  {
+    // Over ssh, the hosts and the tunnels to the servers each need a login.
+    const base::Workers reading(
+        1, 1, [&](std::size_t) { unfinished = read_unfinished_run(session); });
+    session.poller->refresh();  // some diagnoses compare two samples
+  }
   const auto snapshot =
       cluster::confirm_problems(*session.poller, session.plan, session.poller->fetch());
   add_silent_peers(session, snapshot);
@@ -326,7 +333,6 @@ int print_status(Session session, LiveRun& live_run) {
   const auto inspections = inspect_members(session, snapshot);
   const auto problems = list_problems(session, snapshot, inspections);
   const auto wait = live_run.describe_wait(snapshot);
-  const auto unfinished = read_unfinished_run(session);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
 
