@@ -152,7 +152,7 @@ bool are_others_busy(const std::string& node,
 
 Departures::Departures(const std::vector<nats::ConnInfo>& notified) {
   for (const auto& client : notified)
-    subscriptions_[client.cid] = client.subscriptions;
+    subscriptions_[client.cid] = {client.subscriptions, client.subscriptions};
 }
 
 bool Departures::update(const std::vector<nats::ConnInfo>& connected) {
@@ -161,8 +161,10 @@ bool Departures::update(const std::vector<nats::ConnInfo>& connected) {
   for (const auto& client : connected) {
     auto notified = departed.extract(client.cid);
     if (!notified) continue;
+    auto& [when_notified, latest, have_grown] = notified.mapped();
+    have_grown |= client.subscriptions > std::exchange(latest, client.subscriptions);
     // Libraries keep the inbox for responses until the end of a drain.
-    if (client.subscriptions <= 1 && client.subscriptions < notified.mapped()) is_draining = true;
+    is_draining |= latest <= 1 && latest < when_notified && !have_grown;
     subscriptions_.insert(std::move(notified));
   }
   return is_draining || !departed.empty();

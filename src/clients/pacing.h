@@ -70,7 +70,13 @@ class Departures {
   bool update(const std::vector<nats::ConnInfo>& connected);
 
  private:
-  std::map<std::uint64_t, std::int64_t> subscriptions_;  // count when notified, by client ID
+  struct Subscriptions {
+    std::int64_t when_notified = 0;
+    std::int64_t latest = 0;
+    bool have_grown = false;  // a client that drains does not subscribe again
+  };
+
+  std::map<std::uint64_t, Subscriptions> subscriptions_;  // by client ID
 };
 
 }  // namespace clients

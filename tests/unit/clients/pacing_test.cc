@@ -127,4 +127,13 @@ TEST_SUITE("clients: departures") {
     CHECK(departures.update({plain}));
     CHECK_FALSE(departures.update({plain}));
   }
+
+  TEST_CASE("a client whose subscriptions come and go is not draining") {
+    const nats::ConnInfo reading{.cid = 1, .subscriptions = 2};
+    const nats::ConnInfo idle{.cid = 1, .subscriptions = 1};
+    clients::Departures departures({reading});
+    CHECK(departures.update({idle}));
+    CHECK_FALSE(departures.update({reading}));
+    CHECK_FALSE(departures.update({idle}));
+  }
 }
