@@ -521,7 +521,10 @@ BatchMover::BatchMover(const Context& context, ServerMode mode)
                 playbook::move_budget(context.plan.policy.drain.duration, total_clients_)),
       size_(mode == ServerMode::lame_duck ? playbook::kFirstBatchInLameDuckMode : 1) {
   if (!playbook::has_many_clients(total_clients_)) return;
-  rate_mover_.emplace(context);
+  // In lame duck mode, the server's streams are offline. The next step waits for the clients.
+  using IfEmptied = RateMover::IfEmptied;
+  rate_mover_.emplace(
+      context, mode == ServerMode::lame_duck ? IfEmptied::finish : IfEmptied::wait_for_reconnects);
   size_ = std::max(size_, clients::ReconnectWindow::min_batch_size(total_clients_));
 }
 

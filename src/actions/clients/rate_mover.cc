@@ -30,8 +30,9 @@ clients::DisconnectRate initial_rate(const Context& context, bool is_authenticat
 
 }  // namespace
 
-RateMover::RateMover(const Context& context)
+RateMover::RateMover(const Context& context, IfEmptied if_emptied)
     : context_(context),
+      if_emptied_(if_emptied),
       servers_(responsive_servers(context.poller.cached())),
       is_authentication_costly_(config::has_costly_authentication(context.plan)),
       rate_(initial_rate(context, is_authentication_costly_)) {}
@@ -77,6 +78,9 @@ base::Result<clients::Arrivals> RateMover::move(const std::string& node,
 
   int budget = 0;  // clients that may have left the node so far
   int sent = 0;
+  const auto is_finished_early = [&] {
+    return if_emptied_ == IfEmptied::finish && load[node] == 0;
+  };
   base::Wait wait{.interval = std::chrono::milliseconds(1)};
   const auto run_interval = [&]() -> base::Result<bool> {
     const auto started = context_.clock.now();
@@ -99,11 +103,13 @@ base::Result<clients::Arrivals> RateMover::move(const std::string& node,
             window.disconnected(),
         context_.plan.has_unmonitored_servers() ? initial_total : clients::total_of(load));
     wait.progress = fmt::format("{}: moving clients, {} still connected", node, load[node]);
-    return window.is_stalled() || ((count == left || load[node] == 0) && window.has_settled());
+    return is_finished_early() || window.is_stalled() ||
+           ((count == left || load[node] == 0) && window.has_settled());
   };
   TRY(context_.wait_until(wait, run_interval));
 
-  const int missing = window.has_settled() ? 0 : std::min(window.offline(), sent);
+  const int missing =
+      window.has_settled() || is_finished_early() ? 0 : std::min(window.offline(), sent);
   const int reconnected = window.disconnected() - missing;
   const int returned =
       std::clamp(load[node] - initial_on_node + window.disconnected(), 0, reconnected);

@@ -20,9 +20,12 @@ class RateMover {
   using Clients = std::vector<nats::ConnInfo>;
   using Disconnect = std::function<base::Result<void>(const Clients&)>;
 
+  // What move() does once the node has no clients left.
+  enum class IfEmptied { wait_for_reconnects, finish };
+
   // Never disconnects faster than lame duck mode would on a server with a typical number of clients
   // (playbook::estimate_clients_to_drain()). Starts slowly if authentication is costly.
-  explicit RateMover(const Context& context);
+  RateMover(const Context& context, IfEmptied if_emptied);
 
   // Disconnects `batch` from `node`, and waits until most of it has reconnected. Stops early if
   // clients stay away, or at `deadline`. Only the size of Arrivals::missing is exact. Returns the
@@ -37,6 +40,7 @@ class RateMover {
   bool has_backlog(const clients::Load& load, const std::string& drained) const;
 
   const Context& context_;
+  const IfEmptied if_emptied_;
   const std::vector<std::string> servers_;
   const bool is_authentication_costly_;
   clients::DisconnectRate rate_;
