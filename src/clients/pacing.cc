@@ -167,7 +167,9 @@ bool Departures::update(const std::vector<nats::ConnInfo>& connected) {
     is_draining |= latest <= 1 && latest < when_notified && !have_grown;
     subscriptions_.insert(std::move(notified));
   }
-  return is_draining || !departed.empty();
+  // In a large fleet, a few clients leave every second anyway.
+  constexpr std::size_t kClientsPerUsualDeparture = 1000;
+  return is_draining || departed.size() > subscriptions_.size() / kClientsPerUsualDeparture;
 }
 
 }  // namespace clients

@@ -128,6 +128,17 @@ TEST_SUITE("clients: departures") {
     CHECK_FALSE(departures.update({plain}));
   }
 
+  TEST_CASE("the usual churn of a large fleet does not prolong the grace period") {
+    std::vector<nats::ConnInfo> fleet(5000);
+    for (std::size_t i = 0; i < fleet.size(); ++i)
+      fleet[i].cid = i;
+    clients::Departures departures(fleet);
+    fleet.resize(4998);
+    CHECK_FALSE(departures.update(fleet));
+    fleet.resize(4900);
+    CHECK(departures.update(fleet));
+  }
+
   TEST_CASE("a client whose subscriptions come and go is not draining") {
     const nats::ConnInfo reading{.cid = 1, .subscriptions = 2};
     const nats::ConnInfo idle{.cid = 1, .subscriptions = 1};
