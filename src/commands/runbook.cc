@@ -20,6 +20,8 @@
 #include "commands/monitoring_proxy.h"
 #include "commands/release_path.h"
 #include "plan/plan_writer.h"
+#include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
 #include "platform/runbook.h"
 #include "platform/runbook_sudo.h"
 #include "playbook/runbook.h"
@@ -30,6 +32,7 @@
 #include "rules/rule_reader.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -136,6 +139,16 @@ std::string replace_kubeconfig(std::string command,
   return command;
 }
 
+// Calls `work` with each index of `plan.nodes`, for several hosts at a time.
+void for_each_member(const plan::Plan& plan, const std::function<void(std::size_t)>& work) {
+  std::vector<const plan::Node*> members;
+  for (const auto& node : plan.nodes)
+    members.push_back(&node);
+  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
+    work(static_cast<std::size_t>(&node - plan.nodes.data()));
+  });
+}
+
 // Gives `manual` the commands of each node's platform.
 base::Result<ReleaseSources> add_runbooks(actions::Manual& manual, playbook::RunbookFiles& files) {
   const auto& plan = manual.plan;
@@ -143,10 +156,14 @@ base::Result<ReleaseSources> add_runbooks(actions::Manual& manual, playbook::Run
   for (const auto& node : plan.nodes) {
     const auto release =
         TRY(sources.add(plan.release_of(node), !plan.release.binary.empty(), files));
-    auto runbook = platform::make_runbook(node, release);
-    if (auto read = runbook->read_deployment(plan.policy.drain); !read)
-      return std::move(read).error().in(node.name);
-    manual.runbooks[node.name] = std::move(runbook);
+    manual.runbooks[node.name] = platform::make_runbook(node, release);
+  }
+  std::vector<base::Result<void>> reads(plan.nodes.size());
+  for_each_member(plan, [&](std::size_t at) {
+    reads[at] = manual.runbooks.at(plan.nodes[at].name)->read_deployment(plan.policy.drain);
+  });
+  for (std::size_t at = 0; at < reads.size(); ++at) {
+    if (!reads[at]) return std::move(reads[at]).error().in(plan.nodes[at].name);
   }
   const bool is_upgrade =
       playbook::release_change_of(manual.steps) != playbook::ReleaseChange::none;
@@ -289,6 +306,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto playbook = load_manual_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
 
+  const platform::FactCacheScope cached_facts;
   opened->is_for_runbook = true;
   const auto review = review_cluster(*opened, *playbook);
   auto session = opened->with(review.plan);
@@ -300,8 +318,10 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
 
   playbook::RunbookFiles files;
   const auto save_plan = command_that_saves_plan(files.add_files_of(session.plan), files);
-  for (auto& node : session.plan.nodes)
+  for_each_member(session.plan, [&](std::size_t at) {
+    auto& node = session.plan.nodes[at];
     platform::add_launcher(node, *session.executors.at(node.name));
+  });
   const auto sudo_setup = platform::prepare_sudo_for_runbook(session.plan);
   if (!sudo_setup) return output::fail(sudo_setup.error(), run::kRefused);
   const auto plan = files.add_files_of(session.plan);
