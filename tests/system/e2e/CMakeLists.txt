@@ -36,6 +36,13 @@ add_executable(large_clusters_bench EXCLUDE_FROM_ALL bench/crowd.cc bench/large_
 target_link_libraries(large_clusters_bench PRIVATE cluster probe libnats test_support test_main doctest::doctest)
 target_precompile_headers(large_clusters_bench REUSE_FROM standard_library)
 
+# `make bench SUITE=commands`
+add_executable(commands_bench EXCLUDE_FROM_ALL bench/commands.cc bench/crowd.cc bench/distant_host.cc bench/filled_cluster.cc
+               ../../bench/peer.cc jetstream_client.cc testbed.cc)
+target_link_libraries(commands_bench PRIVATE run test_support test_main doctest::doctest)
+target_precompile_headers(commands_bench REUSE_FROM standard_library)
+add_dependencies(commands_bench kill_at)
+
 # `make bench SUITE=distance`
 add_executable(distance_bench EXCLUDE_FROM_ALL bench/distance.cc jetstream_client.cc ../lab/lab.cc)
 target_link_libraries(distance_bench PRIVATE cluster test_support test_main doctest::doctest)

@@ -24,6 +24,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -40,6 +41,10 @@ std::vector<char*> pointers(std::vector<std::string>& words) {
     result.push_back(word.data());
   result.push_back(nullptr);
   return result;
+}
+
+double seconds_of(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
 int exit_code_of(int status) {
@@ -60,7 +65,12 @@ void NatsctlProcess::signal(int number) const {
 
 bool NatsctlProcess::ended() {
   int status = 0;
-  if (!exit_code_ && ::waitpid(pid_, &status, WNOHANG) == pid_) exit_code_ = exit_code_of(status);
+  rusage used{};
+  if (!exit_code_ && ::wait4(pid_, &status, WNOHANG, &used) == pid_) {
+    exit_code_ = exit_code_of(status);
+    cost_ = {.cpu_seconds = seconds_of(used.ru_utime) + seconds_of(used.ru_stime),
+             .peak_mib = static_cast<double>(used.ru_maxrss) / 1024};
+  }
   return exit_code_.has_value();
 }
 

@@ -54,6 +54,12 @@ struct TestbedOptions {
   std::string gateways;  // additional lines of each gateway block
 };
 
+// What a process has used, together with the child processes that it has waited for.
+struct ProcessCost {
+  double cpu_seconds = 0;
+  double peak_mib = 0;  // resident memory of the largest one
+};
+
 // A natsctl process that runs concurrently with the test.
 class NatsctlProcess {
  public:
@@ -71,6 +77,8 @@ class NatsctlProcess {
   CommandOutput wait(std::chrono::seconds timeout = std::chrono::seconds(220));
   bool ended();
 
+  const ProcessCost& cost() const { return cost_; }  // once it has ended
+
   // Waits until natsctl has reached a "suspend" place of Testbed::kill_at(). SIGCONT continues it.
   void wait_until_suspended();
 
@@ -78,6 +86,7 @@ class NatsctlProcess {
   pid_t pid_;
   std::filesystem::path log_;
   std::optional<int> exit_code_;
+  ProcessCost cost_;
 };
 
 // Value for TestbedOptions::users: a system account with the user sys (password sesame), and an account APP

@@ -28,8 +28,19 @@ std::string publish_command() {
 
 }  // namespace
 
-Crowd::Crowd(Kind kind, std::size_t size, const std::vector<int>& ports)
-    : kind_(kind), clients_(size) {
+std::string tenant_accounts(unsigned tenants) {
+  std::string config =
+      "system_account: SYS\naccounts {\nSYS { users: [{ user: sys, password: sesame }] }\n"
+      "APP { jetstream: enabled, users: [{ user: app, password: app }] }\n";
+  for (unsigned i = 0; i < tenants; ++i) {
+    config += fmt::format(
+        "TENANT{0} {{ jetstream: enabled, users: [{{ user: tenant{0}, password: app }}] }}\n", i);
+  }
+  return config + "}\n";
+}
+
+Crowd::Crowd(Kind kind, std::size_t size, const std::vector<int>& ports, std::size_t subscriptions)
+    : kind_(kind), subscriptions_(subscriptions), clients_(size) {
   for (std::size_t i = 0; i < size; ++i) {
     clients_[i].serial = random_() % kSerialNumbers;
     clients_[i].ports = ports;
@@ -80,16 +91,20 @@ void Crowd::connect(std::size_t index) {
   auto& client = clients_[index];
   const bool is_device = kind_ == Kind::devices;
   const auto name = is_device ? fmt::format("{:012x}", client.serial) : "backend";
+  std::string more;
+  for (std::size_t i = 0; i < subscriptions_; ++i)
+    more += fmt::format("SUB news.{}.{} {}\r\n", index, i, i + 2);
   try {
     client.peer = std::make_unique<bench::Peer>(client.ports.front());
     epoll_.watch(client.peer->fd(), index);
     client.peer->send_all(fmt::format(
         R"(CONNECT {{"verbose":false,"protocol":1,"headers":true,"no_responders":true,"lang":"go",)"
         R"("name":"{}","user":"{}","pass":"app"}})"
-        "\r\nSUB {} 1\r\nPING\r\n",
+        "\r\nSUB {} 1\r\n{}PING\r\n",
         name,
-        is_device ? "app" : fmt::format("tenant{}", index),
-        is_device ? "commands." + name : "_INBOX.acks.*"));
+        kind_ == Kind::tenants ? fmt::format("tenant{}", index) : "app",
+        is_device ? "commands." + name : "_INBOX.acks.*",
+        more));
   } catch (const std::runtime_error&) {
     reconnect(index);
   }

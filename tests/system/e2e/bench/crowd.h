@@ -26,6 +26,9 @@ struct CrowdResult {
   std::map<int, int> clients_by_port;
 };
 
+// Returns the config of a system account, an account APP, and the accounts of this many tenants.
+std::string tenant_accounts(unsigned tenants);
+
 // Runs thousands of clients on one thread. They reconnect and retry publishes like nats.go.
 class Crowd {
  public:
@@ -35,10 +38,13 @@ class Crowd {
     devices,
     // The users tenant0, tenant1 and so on, which each publish to the stream EVENTS every 3 s.
     tenants,
+    // Idle clients with many subscriptions each.
+    subscribers,
   };
 
-  // Returns when all clients are connected. Throws if they cannot connect.
-  Crowd(Kind kind, std::size_t size, const std::vector<int>& ports);
+  // Returns when all clients are connected. Throws if they cannot connect. Each client has this many further
+  // `subscriptions`.
+  Crowd(Kind kind, std::size_t size, const std::vector<int>& ports, std::size_t subscriptions = 0);
 
   // Waits until all clients are connected, and stops the load.
   CrowdResult finish();
@@ -71,6 +77,7 @@ class Crowd {
   void replace_device();
 
   const Kind kind_;
+  const std::size_t subscriptions_;
   std::vector<Client> clients_;
   std::mt19937_64 random_{std::random_device()()};
   bench::Epoll epoll_;

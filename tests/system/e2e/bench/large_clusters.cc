@@ -3,7 +3,6 @@
 // `make bench SUITE=devices` and `SUITE=accounts`: the cost of upgrading a large cluster, by hand and
 // with natsctl. Each case prints a table, and fails if natsctl misses a target. docs/benchmarks.md
 // lists the environment variables.
-#include "base/environment.h"
 #include "base/files.h"
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
@@ -12,6 +11,7 @@
 #include "tests/support/wire.h"
 #include "tests/system/e2e/bench/crowd.h"
 #include "tests/system/e2e/bench/server_costs.h"
+#include "tests/system/e2e/bench/versions.h"
 #include "tests/system/e2e/procedures.h"
 
 #include <cmath>
@@ -51,11 +51,6 @@ struct Limits {
   double failed_publishes = 0;
 };
 
-std::string version_from(const char* variable, const std::string& otherwise) {
-  const auto given = base::environment_variable(variable);
-  return support::Release::real(given.empty() ? otherwise : given).version;
-}
-
 void call_api(support::Wire& client, const std::string& subject, const std::string& body) {
   support::eventually(subject + " succeeds", [&] {
     client.send(fmt::format("PUB {} reply {}\r\n{}", subject, body.size(), body));
@@ -93,21 +88,14 @@ void create_streams(int port, unsigned tenant) {
 
 e2e::Trial trial_for(const Shape& shape, e2e::Procedure procedure) {
   e2e::Trial trial{.procedure = procedure,
-                   .from = version_from("FROM", "2.10"),
-                   .to = version_from("TO", "newest"),
+                   .from = e2e::release_from("FROM", "2.10").version,
+                   .to = e2e::release_from("TO", "newest").version,
                    // natsctl reaches the tenants' streams through the temporary node.
                    .temp_node = shape.tenants() > 0 ? "auto" : "never",
                    .jetstream = true};
   if (procedure == e2e::Procedure::natsctl)
     trial.stable_for = std::chrono::seconds(3);  // its default
-  trial.accounts =
-      "system_account: SYS\naccounts {\nSYS { users: [{ user: sys, password: sesame }] }\n"
-      "APP { jetstream: enabled, users: [{ user: app, password: app }] }\n";
-  for (unsigned i = 0; i < shape.tenants(); ++i) {
-    trial.accounts += fmt::format(
-        "TENANT{0} {{ jetstream: enabled, users: [{{ user: tenant{0}, password: app }}] }}\n", i);
-  }
-  trial.accounts += "}\n";
+  trial.accounts = e2e::tenant_accounts(shape.tenants());
   if (shape.leaf_nodes > 0)
     std::generate_n(std::back_inserter(trial.leaf_ports), trial.nodes, support::free_port);
   return trial;
