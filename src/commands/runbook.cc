@@ -149,6 +149,13 @@ void for_each_member(const plan::Plan& plan, const std::function<void(std::size_
   });
 }
 
+void add_launchers(Session& session) {
+  for_each_member(session.plan, [&](std::size_t at) {
+    auto& node = session.plan.nodes[at];
+    platform::add_launcher(node, *session.executors.at(node.name));
+  });
+}
+
 // Gives `manual` the commands of each node's platform.
 base::Result<ReleaseSources> add_runbooks(actions::Manual& manual, playbook::RunbookFiles& files) {
   const auto& plan = manual.plan;
@@ -318,10 +325,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
 
   playbook::RunbookFiles files;
   const auto save_plan = command_that_saves_plan(files.add_files_of(session.plan), files);
-  for_each_member(session.plan, [&](std::size_t at) {
-    auto& node = session.plan.nodes[at];
-    platform::add_launcher(node, *session.executors.at(node.name));
-  });
+  add_launchers(session);
   const auto sudo_setup = platform::prepare_sudo_for_runbook(session.plan);
   if (!sudo_setup) return output::fail(sudo_setup.error(), run::kRefused);
   const auto plan = files.add_files_of(session.plan);
