@@ -53,16 +53,16 @@ Outcome under_traffic(const lab::Cluster& cluster,
   return outcome;
 }
 
-// Returns the file.
+// Returns the file. Ansible shares ssh connections by address, which all labs have in common, so each
+// lab needs its own directory for them.
 std::string write_inventory(const lab::Cluster& cluster) {
   const auto dir = cluster.hosts().dir();
   std::string inventory = "[nats]\n";
   for (std::size_t i = 0; i < cluster.size(); ++i)
     inventory += fmt::format(
-        "{} ansible_ssh_common_args='-F {}/ssh_config' ansible_user=deploy "
-        "ansible_ssh_private_key_file={}/key\n",
+        "{0} ansible_ssh_common_args='-F {1}/ssh_config' ansible_user=deploy "
+        "ansible_ssh_private_key_file={1}/key ansible_control_path_dir={1}/ansible\n",
         cluster.client(i).host,
-        dir.string(),
         dir.string());
   REQUIRE(base::write_file(dir / "inventory", inventory));
   return dir / "inventory";
