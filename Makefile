@@ -95,7 +95,7 @@ lint: ## Check the formatting, and run static analysis
 
 format: ## Fix the formatting
 	@.ci/install-packages lint
-	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-14 -i
+	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-22 -i
 
 clean: ## Remove all builds
 	@rm -rf build build-* dist

@@ -12,7 +12,7 @@ namespace {
 
 std::vector<std::string> collect_urls(const Mesh& mesh,
                                       const std::vector<std::string>& own,
-                                      std::vector<std::string> nats::ServerInfo::*peer_urls) {
+                                      std::vector<std::string> nats::ServerInfo::* peer_urls) {
   if (mesh.settings()->no_advertise || !mesh.table().ever_had_peer()) return {};
   std::vector<std::string> urls;
   if (!mesh.is_lame_duck()) urls = own;

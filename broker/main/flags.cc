@@ -144,21 +144,21 @@ void add(Table& table, std::initializer_list<const char*> names, const Flag& fla
 
 // NOLINTBEGIN(bugprone-return-const-ref-from-parameter): they refer to the caller's Options
 void add_server_flags(Table& table) {
-  add(table, {"a", "addr", "net"}, text_flag([](Options & o) -> auto& { return o.host; }));
-  add(table, {"p", "port"}, number_flag([](Options & o) -> auto& { return o.port; }));
-  add(table, {"n", "name", "server_name"}, text_flag([](Options & o) -> auto& {
+  add(table, {"a", "addr", "net"}, text_flag([](Options& o) -> auto& { return o.host; }));
+  add(table, {"p", "port"}, number_flag([](Options& o) -> auto& { return o.port; }));
+  add(table, {"n", "name", "server_name"}, text_flag([](Options& o) -> auto& {
         return o.server_name;
       }));
-  add(table, {"client_advertise"}, text_flag([](Options & o) -> auto& {
+  add(table, {"client_advertise"}, text_flag([](Options& o) -> auto& {
         return o.client_advertise;
       }));
-  add(table, {"P", "pid"}, text_flag([](Options & o) -> auto& { return o.pid_file; }));
-  add(table, {"m", "http_port"}, number_flag([](Options & o) -> auto& { return o.http_port; }));
-  add(table, {"ms", "https_port"}, number_flag([](Options & o) -> auto& { return o.https_port; }));
-  add(table, {"ports_file_dir"}, text_flag([](Options & o) -> auto& { return o.ports_file_dir; }));
-  add(table, {"user"}, text_flag([](Options & o) -> auto& { return o.auth.user; }));
-  add(table, {"pass"}, text_flag([](Options & o) -> auto& { return o.auth.password; }));
-  add(table, {"auth"}, text_flag([](Options & o) -> auto& { return o.auth.token; }));
+  add(table, {"P", "pid"}, text_flag([](Options& o) -> auto& { return o.pid_file; }));
+  add(table, {"m", "http_port"}, number_flag([](Options& o) -> auto& { return o.http_port; }));
+  add(table, {"ms", "https_port"}, number_flag([](Options& o) -> auto& { return o.https_port; }));
+  add(table, {"ports_file_dir"}, text_flag([](Options& o) -> auto& { return o.ports_file_dir; }));
+  add(table, {"user"}, text_flag([](Options& o) -> auto& { return o.auth.user; }));
+  add(table, {"pass"}, text_flag([](Options& o) -> auto& { return o.auth.password; }));
+  add(table, {"auth"}, text_flag([](Options& o) -> auto& { return o.auth.token; }));
 }
 
 void add_log_flags(Table& table) {
@@ -172,15 +172,15 @@ void add_log_flags(Table& table) {
       }));
   add(table, {"T", "logtime"}, bool_flag([](bool on, Options& o) { o.log.time = on; }));
   add(table, {"logtime_utc"}, bool_flag([](bool on, Options& o) { o.log.utc = on; }));
-  add(table, {"l", "log"}, text_flag([](Options & o) -> auto& { return o.log.file; }));
-  add(table, {"log_size_limit"}, number_flag([](Options & o) -> auto& {
+  add(table, {"l", "log"}, text_flag([](Options& o) -> auto& { return o.log.file; }));
+  add(table, {"log_size_limit"}, number_flag([](Options& o) -> auto& {
         return o.log.rotate_at_bytes;
       }));
   add(table, {"s", "syslog"}, bool_flag([](bool on, Options& o) { o.log.syslog = on; }));
-  add(table, {"r", "remote_syslog"}, text_flag([](Options & o) -> auto& {
+  add(table, {"r", "remote_syslog"}, text_flag([](Options& o) -> auto& {
         return o.log.remote_syslog;
       }));
-  add(table, {"max_traced_msg_len"}, number_flag([](Options & o) -> auto& {
+  add(table, {"max_traced_msg_len"}, number_flag([](Options& o) -> auto& {
         return o.max_traced_msg_len;
       }));
 }
@@ -188,12 +188,12 @@ void add_log_flags(Table& table) {
 void add_cluster_flags(Table& table) {
   add(table, {"cluster", "cluster_listen"}, {Kind::text, set_cluster});
   add(table, {"routes"}, {Kind::text, set_routes});
-  add(table, {"cluster_name"}, text_flag([](Options & o) -> auto& { return o.cluster.name; }));
-  add(table, {"cluster_advertise"}, text_flag([](Options & o) -> auto& {
+  add(table, {"cluster_name"}, text_flag([](Options& o) -> auto& { return o.cluster.name; }));
+  add(table, {"cluster_advertise"}, text_flag([](Options& o) -> auto& {
         return o.cluster.advertise;
       }));
   add(table, {"no_advertise"}, bool_flag([](bool on, Options& o) { o.cluster.no_advertise = on; }));
-  add(table, {"connect_retries"}, number_flag([](Options & o) -> auto& {
+  add(table, {"connect_retries"}, number_flag([](Options& o) -> auto& {
         return o.cluster.connect_retries;
       }));
 }

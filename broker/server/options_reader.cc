@@ -194,30 +194,30 @@ void add_identity_and_limits(Table& table) {
   add(table, {"server_tags"}, read_tags);
   add(table, {"server_metadata"}, read_metadata);
   add(table, {"proxies"}, read_proxies);
-  add(table, {"proxy_protocol"}, set_flag([](Options & o) -> auto& { return o.proxy_protocol; }));
-  add(table, {"max_payload"}, set_size([](Options & o) -> auto& { return o.limits.max_payload; }));
-  add(table, {"max_control_line"}, set_size([](Options & o) -> auto& {
+  add(table, {"proxy_protocol"}, set_flag([](Options& o) -> auto& { return o.proxy_protocol; }));
+  add(table, {"max_payload"}, set_size([](Options& o) -> auto& { return o.limits.max_payload; }));
+  add(table, {"max_control_line"}, set_size([](Options& o) -> auto& {
         return o.limits.max_control_line;
       }));
   add(table, {"max_pending"}, [](const ConfigField& field, Options& options, ConfigReport& report) {
     const auto value = report.integer(field);
     if (value && *value > 0) options.limits.max_pending = static_cast<std::size_t>(*value);
   });
-  add(table, {"max_connections", "max_conn"}, set_integer([](Options & o) -> auto& {
+  add(table, {"max_connections", "max_conn"}, set_integer([](Options& o) -> auto& {
         return o.limits.max_connections;
       }));
-  add(table, {"max_subscriptions", "max_subs"}, set_integer([](Options & o) -> auto& {
+  add(table, {"max_subscriptions", "max_subs"}, set_integer([](Options& o) -> auto& {
         return o.limits.max_subscriptions;
       }));
   add(table, {"max_sub_tokens", "max_subscription_tokens"}, read_max_sub_tokens);
-  add(table, {"max_closed_clients"}, set_integer([](Options & o) -> auto& {
+  add(table, {"max_closed_clients"}, set_integer([](Options& o) -> auto& {
         return o.max_closed_clients;
       }));
-  add(table, {"ping_interval"}, set_duration([](Options & o) -> auto& {
+  add(table, {"ping_interval"}, set_duration([](Options& o) -> auto& {
         return o.limits.ping_interval;
       }));
-  add(table, {"ping_max"}, set_integer([](Options & o) -> auto& { return o.limits.ping_max; }));
-  add(table, {"write_deadline"}, set_duration([](Options & o) -> auto& {
+  add(table, {"ping_max"}, set_integer([](Options& o) -> auto& { return o.limits.ping_max; }));
+  add(table, {"write_deadline"}, set_duration([](Options& o) -> auto& {
         return o.limits.write_deadline;
       }));
   add(table,
@@ -232,17 +232,17 @@ void add_identity_and_limits(Table& table) {
       });
   add(table, {"lame_duck_duration"}, read_lame_duck_duration);
   add(table, {"lame_duck_grace_period"}, read_lame_duck_grace);
-  add(table, {"connect_error_reports"}, set_integer([](Options & o) -> auto& {
+  add(table, {"connect_error_reports"}, set_integer([](Options& o) -> auto& {
         return o.cluster.connect_error_reports;
       }));
-  add(table, {"reconnect_error_reports"}, set_integer([](Options & o) -> auto& {
+  add(table, {"reconnect_error_reports"}, set_integer([](Options& o) -> auto& {
         return o.cluster.reconnect_error_reports;
       }));
 }
 
 void add_logs_and_files(Table& table) {
-  add(table, {"debug"}, set_flag([](Options & o) -> auto& { return o.log.debug; }));
-  add(table, {"trace"}, set_flag([](Options & o) -> auto& { return o.log.trace; }));
+  add(table, {"debug"}, set_flag([](Options& o) -> auto& { return o.log.debug; }));
+  add(table, {"trace"}, set_flag([](Options& o) -> auto& { return o.log.trace; }));
   add(table,
       {"trace_verbose"},
       [](const ConfigField& field, Options& options, ConfigReport& report) {
@@ -251,28 +251,28 @@ void add_logs_and_files(Table& table) {
           options.log.trace = *value;
         }
       });
-  add(table, {"logtime"}, set_flag([](Options & o) -> auto& { return o.log.time; }));
-  add(table, {"logtime_utc"}, set_flag([](Options & o) -> auto& { return o.log.utc; }));
-  add(table, {"log_file", "logfile"}, set_text([](Options & o) -> auto& { return o.log.file; }));
+  add(table, {"logtime"}, set_flag([](Options& o) -> auto& { return o.log.time; }));
+  add(table, {"logtime_utc"}, set_flag([](Options& o) -> auto& { return o.log.utc; }));
+  add(table, {"log_file", "logfile"}, set_text([](Options& o) -> auto& { return o.log.file; }));
   add(table,
       {"logfile_size_limit", "log_size_limit"},
       [](const ConfigField& field, Options& options, ConfigReport& report) {
         const auto value = report.integer(field);
         if (value && *value > 0) options.log.rotate_at_bytes = static_cast<std::uint64_t>(*value);
       });
-  add(table, {"logfile_max_num", "log_max_num"}, set_integer([](Options & o) -> auto& {
+  add(table, {"logfile_max_num", "log_max_num"}, set_integer([](Options& o) -> auto& {
         return o.log.keep_files;
       }));
-  add(table, {"syslog"}, set_flag([](Options & o) -> auto& { return o.log.syslog; }));
-  add(table, {"remote_syslog"}, set_text([](Options & o) -> auto& { return o.log.remote_syslog; }));
+  add(table, {"syslog"}, set_flag([](Options& o) -> auto& { return o.log.syslog; }));
+  add(table, {"remote_syslog"}, set_text([](Options& o) -> auto& { return o.log.remote_syslog; }));
   add(table, {"pid_file", "pidfile"}, set_text(&Options::pid_file));
   add(table, {"ports_file_dir"}, set_text(&Options::ports_file_dir));
   add(table, {"http"}, read_http);
   add(table, {"https"}, read_https);
-  add(table, {"http_port", "monitor_port"}, set_integer([](Options & o) -> auto& {
+  add(table, {"http_port", "monitor_port"}, set_integer([](Options& o) -> auto& {
         return o.http_port;
       }));
-  add(table, {"https_port"}, set_integer([](Options & o) -> auto& { return o.https_port; }));
+  add(table, {"https_port"}, set_integer([](Options& o) -> auto& { return o.https_port; }));
   add(table, {"http_base_path"}, set_text(&Options::http_base_path));
 }
 
@@ -281,7 +281,7 @@ void add_security(Table& table) {
   add(table, {"accounts"}, apply_accounts);
   add(table, {"no_auth_user"}, read_no_auth_user);
   add(table, {"system_account", "system"}, read_system_account);
-  add(table, {"no_system_account", "no_system", "no_sys_acc"}, set_flag([](Options & o) -> auto& {
+  add(table, {"no_system_account", "no_system", "no_sys_acc"}, set_flag([](Options& o) -> auto& {
         return o.no_system_account;
       }));
   add(table, {"tls"}, read_tls);
@@ -291,7 +291,7 @@ void add_security(Table& table) {
   add(table, {"ocsp_cache"}, [](const ConfigField& field, Options& options, ConfigReport& report) {
     options.preserve_revoked = read_ocsp_cache(field, report);
   });
-  add(table, {"allow_non_tls"}, set_flag([](Options & o) -> auto& { return o.allow_non_tls; }));
+  add(table, {"allow_non_tls"}, set_flag([](Options& o) -> auto& { return o.allow_non_tls; }));
   add(table,
       {"operator", "operators", "root", "roots", "root_operator", "root_operators"},
       read_trust(read_operators));

@@ -41,7 +41,7 @@ ErrorText tls_error(const std::string& what) {
   return "error parsing tls config, " + what;
 }
 
-ApplyTls file_option(std::string TlsSettings::*member) {
+ApplyTls file_option(std::string TlsSettings::* member) {
   return [member](const ConfigField& field, ParsedTls& out, ConfigReport&) -> ErrorText {
     if (!field.value.is(Kind::text)) {
       return tls_error("expected '" + base::lower(field.key) + "' to be filename");
@@ -71,7 +71,7 @@ ErrorText read_known_urls(bool on, ParsedTls& out) {
 }
 
 // Reads a list of names that must be in a table: ciphers or curves.
-ApplyTls name_list_option(std::vector<std::string> TlsSettings::*member,
+ApplyTls name_list_option(std::vector<std::string> TlsSettings::* member,
                           bool (*is_known)(const std::string&),
                           const char* kind) {
   return [=](const ConfigField& field, ParsedTls& out, ConfigReport& report) -> ErrorText {

@@ -32,7 +32,7 @@ std::string sha256(std::string_view bytes) {
 // cached.
 Result<std::string> sha256_of_file(const std::filesystem::path& file) {
   const auto stamp_of_file = [&] {
-    struct stat status {};
+    struct stat status{};
     if (::stat(file.c_str(), &status) != 0 || status.st_ctim.tv_sec + 2 > std::time(nullptr))
       return std::string();
     return fmt::format("{} {} {} {}.{}",

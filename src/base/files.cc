@@ -33,7 +33,7 @@ Error file_error(const fs::path& file, std::string_view operation) {
 // Rejects files that are neither regular nor devices, such as pipes. `descriptor` was opened with
 // O_NONBLOCK, because opening a pipe without a writer would block.
 Result<void> check_file_type(int descriptor, const fs::path& file) {
-  struct stat file_status {};
+  struct stat file_status{};
 
   if (::fstat(descriptor, &file_status) != 0) return file_error(file, "get file status");
   // A directory is accepted here, but fails when it is read.
@@ -178,7 +178,7 @@ Result<AppendFile> AppendFile::open(const fs::path& file) {
 }
 
 Result<void> AppendFile::append(std::string_view text, Sync sync) {
-  struct stat before {};
+  struct stat before{};
 
   if (::fstat(*descriptor_, &before) != 0) return file_error(file_, "get file status");
   if (!write_all(*descriptor_, text) || (sync == Sync::yes && ::fdatasync(*descriptor_) != 0)) {

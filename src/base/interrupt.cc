@@ -74,7 +74,7 @@ Interrupt::Interrupt(int exit_code) : state_(std::make_unique<State>()) {
   sigaddset(&signals, SIGTERM);
 
   // A closed terminal sends SIGHUP, often twice. nohup ignores it.
-  struct sigaction hangup {};
+  struct sigaction hangup{};
 
   if (::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
     sigaddset(&signals, SIGHUP);

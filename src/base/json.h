@@ -64,8 +64,8 @@ class Json {
 
   template <class T>
 
-  requires std::convertible_to<T, Json> Json(const std::vector<T>& values)
-      : value_(Array(values.begin(), values.end())) {}
+    requires std::convertible_to<T, Json>
+  Json(const std::vector<T>& values) : value_(Array(values.begin(), values.end())) {}
 
   static Json array() { return Json(Array{}); }
 

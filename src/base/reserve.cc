@@ -22,7 +22,7 @@ Result<void> reserve_space(const fs::path& file, std::uint64_t bytes) {
   };
   const Descriptor open_file(::open(file.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
 
-  struct stat now {};
+  struct stat now{};
 
   if (!open_file || ::fstat(*open_file, &now) != 0) return failed(errno);
   const auto size = static_cast<off_t>(bytes);

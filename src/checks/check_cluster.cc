@@ -353,7 +353,7 @@ void check_single_servers(findings::Findings& found, const Input& input) {
 
 // Returns the node whose /varz has `value` in `field`, or an empty string.
 std::string find_node_by_varz_field(const cluster::Snapshot& now,
-                                    std::string nats::Varz::*field,
+                                    std::string nats::Varz::* field,
                                     const std::string& value) {
   for (const auto& [node, sample] : now.nodes) {
     if (sample.varz && *sample.varz.*field == value) return node;

@@ -191,8 +191,8 @@ InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
   std::erase_if(inboxes, [&](const Inbox* inbox) {
     const auto last = inbox->counts.back().snapshot;
     return last < first_ || times_[last - first_].second < lost.since - kTimeOfSharing ||
-           std::ranges::any_of(taken,
-                               [&](const Inboxes& some) { return base::contains(some, inbox); });
+           std::ranges::any_of(
+               taken, [&](const Inboxes& some) { return base::contains(some, inbox); });
   });
   return inboxes.size() > 1 && fits(inboxes, lost.deliveries) ? inboxes : Inboxes();
 }

@@ -39,8 +39,7 @@ void read_aliases(const plan::fs::path& file,
                   int depth) {
   std::string alias;  // of the current block
   for (auto line : base::split(base::read_or_empty(file), '\n')) {
-    std::ranges::replace_if(
-        line, [](char c) { return c == '=' || c == '"'; }, ' ');
+    std::ranges::replace_if(line, [](char c) { return c == '=' || c == '"'; }, ' ');
     std::istringstream in(line);
     const std::vector<std::string> words{std::istream_iterator<std::string>(in), {}};
     if (words.size() < 2) continue;

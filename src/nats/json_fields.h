@@ -110,7 +110,7 @@ class FieldWriter {
   }
 
   template <class T>
-  requires std::is_class_v<T>
+    requires std::is_class_v<T>
 
   static base::Json write(const T& value) {
     FieldWriter writer;
@@ -219,7 +219,7 @@ class FieldReader {
   }
 
   template <class T>
-  requires std::is_class_v<T>
+    requires std::is_class_v<T>
 
   static void read(const base::Json& json, T& value) {
     FieldReader reader(json);

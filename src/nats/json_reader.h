@@ -32,7 +32,8 @@ class JsonReader {
 
   template <std::integral T>
 
-  requires(!std::same_as<T, bool>) JsonReader& get(std::string_view key, T& out) {
+    requires(!std::same_as<T, bool>)
+  JsonReader& get(std::string_view key, T& out) {
     if (const base::Json* field = find(key)) {
       const bool is_in_range =
           field->kind() == base::Json::Kind::unsigned_integer

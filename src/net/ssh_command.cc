@@ -24,7 +24,7 @@ constexpr const char* kConnectionPersistence = "30s";  // longer than the pollin
 bool make_private_directory(const plan::fs::path& directory) {
   ::mkdir(directory.c_str(), 0700);
 
-  struct stat status {};
+  struct stat status{};
 
   return ::lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
          status.st_uid == ::getuid() && (status.st_mode & 077U) == 0;

@@ -119,7 +119,7 @@ Result<plan::fs::path> TunnelProcess::open() {
 }
 
 std::size_t TunnelProcess::error_size() const {
-  struct stat status {};
+  struct stat status{};
 
   ::fstat(*errors_, &status);
   return static_cast<std::size_t>(status.st_size);

@@ -29,7 +29,7 @@ MapSchema<Secret> secret_keys(const std::string& name, const std::string& what) 
 
 void add_secret(MapSchema<Auth>& schema,
                 const std::string& name,
-                Secret Auth::*secret,
+                Secret Auth::* secret,
                 const std::string& what) {
   for (auto& row : lifted<Auth>(secret_keys(name, what), secret))
     schema.push_back(std::move(row));

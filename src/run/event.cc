@@ -25,14 +25,14 @@ constexpr auto names_of(platform::ExitCause) {
 using run::names_of;
 
 template <class Enum>
-concept NamedEnum = requires(Enum value) {
-  names_of(value);
-};
+concept NamedEnum = requires(Enum value) { names_of(value); };
 
 // map_fields() names each field of a struct once, for JsonWriter and for JsonReader.
 
 template <class Data>
-void map_fields(Data&, auto&&) requires std::is_empty_v<Data> {}
+void map_fields(Data&, auto&&)
+  requires std::is_empty_v<Data>
+{}
 
 void map_fields(RunControls& data, auto&& field) {
   field("approve", data.approve);

@@ -13,7 +13,7 @@ namespace run {
 namespace {
 
 struct flock whole_file_lock() {
-  struct flock lock {};
+  struct flock lock{};
 
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;

@@ -126,7 +126,7 @@ std::string host() {
   utsname kernel{};
   ::uname(&kernel);
 
-  struct sysinfo memory {};
+  struct sysinfo memory{};
 
   ::sysinfo(&memory);
   double load = 0;

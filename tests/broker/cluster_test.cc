@@ -102,18 +102,16 @@ TEST_SUITE("broker: cluster") {
     ServerProcess a(tutorial.a());
     Wire client = Wire::client(a.port(), R"({"verbose":false,"protocol":1})");
     ServerProcess b(tutorial.b());
-    support::eventually("A's client knows A and B", [&] {
-      return urls(client.info()) == std::set{url(a), url(b)};
-    });
+    support::eventually("A's client knows A and B",
+                        [&] { return urls(client.info()) == std::set{url(a), url(b)}; });
     {
       ServerProcess c(tutorial.c());
       support::eventually("A's client knows C",
                           [&] { return urls(client.info()).contains(url(c)); });
       c.kill();
     }
-    support::eventually("A's client knows A and B only", [&] {
-      return urls(client.info()) == std::set{url(a), url(b)};
-    });
+    support::eventually("A's client knows A and B only",
+                        [&] { return urls(client.info()) == std::set{url(a), url(b)}; });
   }
 
   TEST_CASE("a killed server rejoins the mesh") {

@@ -63,9 +63,8 @@ TEST_SUITE("broker: permissions") {
   }
 
   TEST_CASE("a rule may name the queue, with wildcards") {
-    const auto permissions = with([](PermissionRules& rules) {
-      rules.subscribe.allow = {"q.> v1.*", "a"};
-    });
+    const auto permissions =
+        with([](PermissionRules& rules) { rules.subscribe.allow = {"q.> v1.*", "a"}; });
     CHECK(permissions.may_subscribe("q.x", "v1.prod") == SubscribeAccess::allowed);
     CHECK(permissions.may_subscribe("q.x", "v2.prod") == SubscribeAccess::denied);
     CHECK(permissions.may_subscribe("q.x", "") == SubscribeAccess::denied);

@@ -95,7 +95,7 @@ TEST_SUITE("broker: server") {
     std::string text((std::istreambuf_iterator<char>(in)), {});
     CHECK(text == std::to_string(server.pid()));
 
-    struct stat mode {};
+    struct stat mode{};
 
     REQUIRE(stat(pid_file.c_str(), &mode) == 0);
     CHECK((mode.st_mode & 0777) == 0600);

@@ -73,9 +73,7 @@ class Wire {
   // response, which may be a rejection.
   std::string upgrade(const std::string& headers = {}, const std::string& path = "/");
 
-  FrameListener& frames() {
-    return *frames_;
-  }
+  FrameListener& frames() { return *frames_; }
 
   // Returns the next control frame, "close 1000 Client Closed" or "pong text". Data before it
   // remains readable.

@@ -85,9 +85,8 @@ void check(Figures& figures, const std::vector<int>& counts, bool quick) {
   const auto take = [&](int count) {
     const Monitors monitors(
         {.count = count, .mesh = kMesh, .late = std::chrono::milliseconds(quick ? 50 : 400)});
-    return median_of(quick ? 1 : 3, [&] {
-      return run_natsctl({"check", monitors.plan()}).seconds;
-    });
+    return median_of(quick ? 1 : 3,
+                     [&] { return run_natsctl({"check", monitors.plan()}).seconds; });
   };
   const auto alone = take(1);
   Figure figure{.what = "`natsctl check`, relative to the slowest server alone",

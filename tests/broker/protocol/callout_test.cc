@@ -116,23 +116,17 @@ void service_refuses(const Release& release) {
         "[WRN] Auth callout service returned an error: no ticket");
   check([&](const auto& callout) { service.answer_raw(callout, ""); },
         "[WRN] Auth callout violation: \"no reason supplied\" on account \"AUTH\"");
-  check(
-      [&](const auto& callout) {
-        service.admit(callout, Json::object({{"aud", "NOPE"}}));
-      },
-      "[WRN] No valid account \"NOPE\" for auth callout response on account \"AUTH\": account "
-      "missing");
+  check([&](const auto& callout) { service.admit(callout, Json::object({{"aud", "NOPE"}})); },
+        "[WRN] No valid account \"NOPE\" for auth callout response on account \"AUTH\": account "
+        "missing");
   const std::string other = KeyPair::named(NkeyKind::user, "other").public_key();
   check(
       [&](const auto& callout) {
         service.admit(callout, Json::object({{"aud", "APP"}, {"sub", other}}));
       },
       "\" but got \"" + other + "\" on account \"AUTH\"");
-  check(
-      [&](const auto& callout) {
-        service.answer(callout, Json::object({{"jwt", "x"}}));
-      },
-      "[WRN] Expected 3 chunks");
+  check([&](const auto& callout) { service.answer(callout, Json::object({{"jwt", "x"}})); },
+        "[WRN] Expected 3 chunks");
   check([&](const auto& callout) { service.answer(callout, Json::object()); },
         "[WRN] Authorization response had validation errors: Error or Jwt is required");
 }

@@ -251,9 +251,8 @@ bool Scenario::holds(const Words& words) {
     return fs::exists(words.at(1)) &&
            (words.size() == 2 || base::read_or_empty(words[1]).find(words[2]) != std::string::npos);
   if (words[0] == "journal")
-    return std::ranges::any_of(journals_, [&](const auto& one) {
-      return holds({"file", one.first, words.at(1)});
-    });
+    return std::ranges::any_of(
+        journals_, [&](const auto& one) { return holds({"file", one.first, words.at(1)}); });
   if (words[0] == "untouched") {
     return std::ranges::all_of(hosts, [](const auto& one) {
       const Host& host = one.second;

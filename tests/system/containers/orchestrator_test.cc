@@ -170,9 +170,7 @@ TEST_SUITE("containers: orchestrators") {
     shell("docker service update --detach --args --no-such-option n3");
     support::eventually(
         "status fails",
-        [&] {
-          return natsctl.run({"status", "prod.yaml"}).exit_code != 0;
-        },
+        [&] { return natsctl.run({"status", "prod.yaml"}).exit_code != 0; },
         std::chrono::minutes(1));
   }
 

@@ -45,9 +45,7 @@ e2e::CommandOutput wait_for_state(const e2e::Testbed& testbed, const std::string
 void wait_for_problem(const e2e::Testbed& testbed, const std::string& cause) {
   support::eventually(
       "status says: " + cause,
-      [&] {
-        return testbed.natsctl({"status", testbed.plan()}).has(cause);
-      },
+      [&] { return testbed.natsctl({"status", testbed.plan()}).has(cause); },
       std::chrono::seconds(60));
 }
 
@@ -184,9 +182,8 @@ TEST_SUITE("diagnosis") {
     wait_for_problem(testbed, "no gateway connection to cluster west. Check");
 
     restart_d_with("");
-    support::eventually("the clusters are healthy", [&] {
-      return testbed.natsctl({"status", testbed.plan()}).exit_code == 0;
-    });
+    support::eventually("the clusters are healthy",
+                        [&] { return testbed.natsctl({"status", testbed.plan()}).exit_code == 0; });
   }
 
   TEST_CASE("a server whose disk was full has JetStream off, and is restarted first and once") {

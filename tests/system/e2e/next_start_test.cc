@@ -70,9 +70,7 @@ void start_with_stream(const Testbed& testbed) {
   testbed.accept({"duplicate-messages"});
   support::eventually(
       "check passes",
-      [&] {
-        return testbed.natsctl({"check", testbed.plan()}).exit_code == 0;
-      },
+      [&] { return testbed.natsctl({"check", testbed.plan()}).exit_code == 0; },
       std::chrono::seconds(60));
 }
 

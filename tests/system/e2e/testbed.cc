@@ -83,8 +83,7 @@ void NatsctlProcess::wait_until_suspended() {
 }
 
 CommandOutput NatsctlProcess::wait(std::chrono::seconds timeout) {
-  support::eventually(
-      "natsctl ends", [&] { return ended(); }, timeout);
+  support::eventually("natsctl ends", [&] { return ended(); }, timeout);
   const auto text = base::read_file(log_);
   return {*exit_code_, text ? *text : ""};
 }

@@ -141,8 +141,7 @@ class Served : public kubernetes::HelmRelease {
   }
 
   // Repeats the requests as `kubectl drain` does, and returns when the successors are ready.
-  void evict(
-      Words pods, const std::function<void()>& meanwhile = [] {}) const {
+  void evict(Words pods, const std::function<void()>& meanwhile = [] {}) const {
     const auto before = uids();
     const auto evicted = pods;
     const auto are_admitted = [&] {

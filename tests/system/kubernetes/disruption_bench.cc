@@ -152,7 +152,7 @@ TEST_CASE("distance-helm" * doctest::skip()) {
   const auto near = measure_at({});
   std::string table =
       "| seconds | no delay | 100 ms | difference | target | |\n|---|--:|--:|--:|---|---|\n";
-  const auto row = [&](const char* name, double Durations::*of, const char* target, double limit) {
+  const auto row = [&](const char* name, double Durations::* of, const char* target, double limit) {
     CHECK(far.*of <= limit);
     table += fmt::format("| `{}` | {:.2f} | {:.2f} | {:+.2f} ({:.2f} ×) | {} | {} |\n",
                          name,

@@ -214,8 +214,7 @@ TEST_SUITE("lab: machines") {
         "restart", "--yes", "--reboot", "--run", "echo {node} {host} $(id -u) >>/root/ran"};
     const auto done = site.killed_and_repeated(command, "h1,h2,h3", "to reboot", 2, [&] {
       for (int k = 1; k <= 3; ++k)
-        support::eventually(
-            "all are up", [&] { return site.ask(k, "varz").is_object(); }, 1min);
+        support::eventually("all are up", [&] { return site.ask(k, "varz").is_object(); }, 1min);
     });
     require_success(done);
     load.finish();
@@ -498,8 +497,7 @@ void replace_by_hand(const Machines& site) {
   support::eventually(
       "n1 is empty", [&] { return site.ask(1, "jsz")["streams"].integer(1) == 0; }, 10min);
   site.on(1, "systemctl disable nats-server; systemctl kill -s USR2 nats-server");
-  support::eventually(
-      "n1 has exited", [&] { return site.ask(1, "varz").is_null(); }, 1min);
+  support::eventually("n1 has exited", [&] { return site.ask(1, "varz").is_null(); }, 1min);
   support::eventually("n1 is removed",
                       [&] { return request("$JS.API.SERVER.REMOVE", R"({"peer":"n1"})"); });
   site.wait_for_meta_group(3, 3);

@@ -207,9 +207,8 @@ class Generator {
     const auto open = std::ranges::find_if(order, [&](auto at) { return draft[at] == kOpen; });
     if (open == order.end()) return true;
     auto values = shuffled(choices()[*open].values.size());
-    std::ranges::stable_sort(values, std::greater(), [&](std::size_t value) {
-      return gain(draft, {*open, value});
-    });
+    std::ranges::stable_sort(
+        values, std::greater(), [&](std::size_t value) { return gain(draft, {*open, value}); });
     for (const auto value : values) {
       draft[*open] = value;
       if (can_complete(draft) && complete(draft, order)) return true;

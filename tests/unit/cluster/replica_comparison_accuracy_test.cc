@@ -46,7 +46,7 @@ struct Row {
 
 std::vector<Row> all_rows() {
   std::vector<Row> rows = {{}};
-  const auto vary = [&](std::string Row::*field, const std::vector<std::string>& values) {
+  const auto vary = [&](std::string Row::* field, const std::vector<std::string>& values) {
     for (auto row : std::exchange(rows, {})) {
       for (const auto& value : values) {
         row.*field = value;

@@ -254,11 +254,12 @@ TEST_SUITE("config: temporary node config") {
     SUBCASE("next to the member's process") {
       is_foreign = false;
     }
-    for (const auto write :
-         {+[](const plan::Plan&plan,
-              const config::ServerConfigs&configs,
-              findings::Findings*found) { return config::write_temp_config(plan, configs, found); },
-          &config::write_access_config}) {
+    for (const auto write : {+[](const plan::Plan& plan,
+                                 const config::ServerConfigs& configs,
+                                 findings::Findings* found) {
+                               return config::write_temp_config(plan, configs, found);
+                             },
+                             &config::write_access_config}) {
       findings::Findings found;
       const auto text = write(derive.plan, {{"A", member}, {"B", member}}, &found);
       REQUIRE(text);

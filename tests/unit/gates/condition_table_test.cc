@@ -317,22 +317,21 @@ TEST_SUITE("gates: what conditions report") {
   }
 
   TEST_CASE("a mirror is stalled only if its origin has messages for it") {
-    check_condition("sources-followed",
-                    {{"the origin has newer messages",
-                      [](Scene& s) { s.stall_mirror(); },
-                      "A: stream APP/COPY mirrors stream ORDERS: the mirror is at sequence 100, "
-                      "but APP/ORDERS is at 120"},
-                     {"the mirror has a filter",
-                      [](Scene& s) {
-                        s.stall_mirror(base::Json::object({{"filter_subject", "rare"}}));
-                      },
-                      "met"},
-                     {"the origin is empty",
-                      [](Scene& s) {
-                        s.stream().messages = 0;
-                        s.stall_mirror();
-                      },
-                      "met"}});
+    check_condition(
+        "sources-followed",
+        {{"the origin has newer messages",
+          [](Scene& s) { s.stall_mirror(); },
+          "A: stream APP/COPY mirrors stream ORDERS: the mirror is at sequence 100, "
+          "but APP/ORDERS is at 120"},
+         {"the mirror has a filter",
+          [](Scene& s) { s.stall_mirror(base::Json::object({{"filter_subject", "rare"}})); },
+          "met"},
+         {"the origin is empty",
+          [](Scene& s) {
+            s.stream().messages = 0;
+            s.stall_mirror();
+          },
+          "met"}});
   }
 
   TEST_CASE("a failed gate offers risks only if accepting them would let it pass") {

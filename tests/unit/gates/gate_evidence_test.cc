@@ -59,9 +59,8 @@ struct TimedGate : JetStreamFixture {
   }
 
   void isolate(bool is_isolated) {
-    cluster.change("D", [&](auto& d) {
-      d.cut_off = {is_isolated ? "A" : "", is_isolated ? "B" : ""};
-    });
+    cluster.change("D",
+                   [&](auto& d) { d.cut_off = {is_isolated ? "A" : "", is_isolated ? "B" : ""}; });
   }
 };
 

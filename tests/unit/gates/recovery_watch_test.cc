@@ -22,8 +22,7 @@ struct Rejoining : JetStreamFixture {
   Rejoining()
       : JetStreamFixture({FakeStream{.ends_at = {{"D", 50}}}, FakeStream{.name = "BUSY"}}) {}
 
-  gates::Lag pass(
-      int seconds, const std::function<void()>& each_second = [] {}) {
+  gates::Lag pass(int seconds, const std::function<void()>& each_second = [] {}) {
     gates::Lag lag;
     for (int i = 0; i <= seconds; ++i) {
       clock.advance(1s);

@@ -146,7 +146,7 @@ TEST_SUITE("platform: least privilege") {
     restart_server();
     CHECK_FALSE(fs::is_empty(dir / "marks"));
     for (const auto& mark : fs::directory_iterator(dir / "marks")) {
-      struct stat status {};
+      struct stat status{};
 
       REQUIRE(::stat(mark.path().c_str(), &status) == 0);
       CHECK(status.st_uid == kUser);

@@ -104,9 +104,8 @@ TEST_SUITE("run: approvals and holds") {
     fixture.options.pending_request = [&] { return request; };
     auto reason = Reason::paused;
     SUBCASE("pause") {
-      instead_of_approving(fixture, [&] {
-        request = {run::ControlRequest::pause, true, "bob@desk"};
-      });
+      instead_of_approving(fixture,
+                           [&] { request = {run::ControlRequest::pause, true, "bob@desk"}; });
     }
     SUBCASE("signal") {
       reason = Reason::interrupted;

@@ -61,9 +61,7 @@ std::vector<Stop> stops_before_a_change() {
        Reason::not_ready,
        again},
       {"the first gate meets a risk",
-       upgrade_with([](auto& f) {
-         f.risky_gates = {{"C/add-temp-node", "odd"}};
-       }),
+       upgrade_with([](auto& f) { f.risky_gates = {{"C/add-temp-node", "odd"}}; }),
        Reason::not_ready,
        {"upgrade plan.yaml", "upgrade plan.yaml --accept odd"}},
       {"another run has a lease",
@@ -111,9 +109,7 @@ std::vector<Stop> stops_after_a_failure() {
        Reason::step_failed,
        all},
       {"a gate meets a risk",
-       upgrade_with([](auto& f) {
-         f.risky_gates = {{"B/wait", "odd"}};
-       }),
+       upgrade_with([](auto& f) { f.risky_gates = {{"B/wait", "odd"}}; }),
        Reason::step_failed,
        {"resume", "resume --accept odd", "abort", "rollback"}},
       {"clients stay away, which a rollback would make worse",
@@ -128,9 +124,8 @@ std::vector<Stop> stops_after_a_failure() {
        Reason::step_failed,
        {"resume", "abort"}},
       {"a recovery fails",
-       upgrade_with([](auto& f) {
-         f.failing_gates = {"B/restart-node", "recover/B/restart-node"};
-       }),
+       upgrade_with(
+           [](auto& f) { f.failing_gates = {"B/restart-node", "recover/B/restart-node"}; }),
        Reason::recovery_failed,
        all},
       {"the plan rolls back",

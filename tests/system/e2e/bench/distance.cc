@@ -173,7 +173,7 @@ TEST_CASE("distance") {
   const auto near = measure(0ms);
   std::string table =
       "| seconds | no delay | 100 ms | difference | target | |\n|---|--:|--:|--:|---|---|\n";
-  const auto row = [&](const char* name, double Seconds::*of, const char* target, double limit) {
+  const auto row = [&](const char* name, double Seconds::* of, const char* target, double limit) {
     CHECK_MESSAGE(far.*of <= limit, std::string(name));
     table += fmt::format("| {} | {:.2f} | {:.2f} | {:+.2f} ({:.2f} ×) | {} | {} |\n",
                          name,

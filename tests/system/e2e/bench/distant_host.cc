@@ -29,9 +29,8 @@ DistantHost::DistantHost(base::nanoseconds round_trip) : proxy_({"127.0.0.1", po
     ::execl(program, program, "-D", "-f", config.c_str(), "-E", log.c_str(), nullptr);
     ::_exit(127);
   }
-  support::eventually("sshd listens", [&] {
-    return net::listener_on({"127.0.0.1", port_}).has_value();
-  });
+  support::eventually("sshd listens",
+                      [&] { return net::listener_on({"127.0.0.1", port_}).has_value(); });
 }
 
 DistantHost::~DistantHost() {
