@@ -1,19 +1,18 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(natsctl VERSION 0.1.0 LANGUAGES C CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+include(cmake/require_compiler.cmake)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
-# -O2 builds faster than CMake's -O3. When optimizing, GCC 12 reports false warnings in basic_string (stringop-*, restrict, array-bounds); the debug build keeps these warnings.
+# -O2 builds faster than CMake's -O3.
 set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -Wno-stringop-overflow -Wno-restrict -Wno-array-bounds -Wno-stringop-overread")
-endif()
 # Dev is the build type of `make demo` and `make test`. It is made to compile quickly: see docs/building.md.
 set(CMAKE_CXX_FLAGS_DEV "-O0 -fno-pie")
 set(CMAKE_EXE_LINKER_FLAGS_DEV -no-pie)
@@ -44,14 +43,21 @@ if(CCACHE)
 endif()
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} --version OUTPUT_VARIABLE COMPILER_RELEASE)
 if(MOLD)
-  add_link_options(-fuse-ld=mold)
+  set(CMAKE_LINKER_TYPE MOLD)
+endif()
+# Most systems have an older libstdc++ than the compiler's, so the programs contain theirs. The sanitizers need the shared one.
+include(CheckLinkerFlag)
+check_linker_flag(CXX "-static-libstdc++;-static-libgcc" HAS_STATIC_RUNTIME)
+if(HAS_STATIC_RUNTIME AND NOT SANITIZE AND NOT STATIC_PROGRAMS)
+  add_link_options("$<$<LINK_LANGUAGE:CXX>:-static-libstdc++;-static-libgcc>")
 endif()
 
 if(STATIC_PROGRAMS)
   set(OPENSSL_USE_STATIC_LIBS ON)
   # The paths of this build must not reach the programs, so that every build gives the same files.
   add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -ffile-prefix-map=${CMAKE_BINARY_DIR}/=
-                      $<$<BOOL:${CMAKE_SYSROOT}>:-ffile-prefix-map=${CMAKE_SYSROOT}=>)
+                      $<$<BOOL:${CMAKE_SYSROOT}>:-ffile-prefix-map=${CMAKE_SYSROOT}=>
+                      $<$<BOOL:${GCC_RUNTIME}>:-ffile-prefix-map=${GCC_RUNTIME}=>)
   add_compile_definitions(BOOST_DISABLE_CURRENT_LOCATION)  # Clang names lambdas by their unmapped paths
 endif()
 
@@ -83,6 +89,9 @@ target_compile_options(project_settings INTERFACE -Wall -Wextra -Wpedantic -Wsha
 target_link_libraries(project_settings INTERFACE Threads::Threads)
 if(UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # GCC treats the included sources as headers
   target_compile_options(project_settings INTERFACE -Wno-subobject-linkage)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)  # TRY uses __COUNTER__
+  target_compile_options(project_settings INTERFACE -Wno-c2y-extensions)
 endif()
 if(SANITIZE)
   target_compile_options(project_settings INTERFACE -fsanitize=${SANITIZE} -fno-omit-frame-pointer -g1)

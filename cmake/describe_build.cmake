@@ -1,5 +1,5 @@
 # Runs at every build: writes OUTPUT from src/cli/build.cc.in, with the commit and LIBRARIES. An unchanged file keeps its time.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH root)
 set(COMMIT "$Format:%H$")  # `git archive` fills this in
 if(EXISTS ${root}/.git)

@@ -1,4 +1,10 @@
-# The development build prefers Clang, which compiles this code faster than GCC. Set CXX to use a different compiler.
-if(NOT DEFINED ENV{CXX})
-  find_program(CMAKE_CXX_COMPILER NAMES clang++-16 clang++-17 clang++-18 clang++-19 c++)
+# The development builds prefer Clang, which compiles this code faster than GCC. Set CXX to use a different compiler.
+find_program(CLANG clang++-22)
+if(CLANG AND NOT DEFINED ENV{CXX})
+  set(CMAKE_CXX_COMPILER ${CLANG})
+  # Clang looks for the C++ library only in /usr, where that of an older GCC may be.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc)
+  cmake_path(NORMAL_PATH gcc)
+  set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc})
 endif()

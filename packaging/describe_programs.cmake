@@ -1,5 +1,5 @@
 # Writes the man pages and completions of NATSCTL and BROKER into SHARE/natsctl and SHARE/nats-broker.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(REMOVE_RECURSE ${SHARE})
 set(bash bash-completion/completions/@)
 set(zsh zsh/site-functions/_@)

@@ -1,5 +1,8 @@
 find_package(doctest REQUIRED)
 include(doctest)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)  # doctest includes <ciso646>, which warns that it is obsolete
+  target_compile_options(doctest::doctest INTERFACE -Wno-cpp)
+endif()
 
 # The precompiled header of all tests. Tests mostly wait, so they are not optimized.
 set(TEST_OPTIONS -O0)

@@ -45,6 +45,7 @@ jobs:
           path: /cache
           key: ${{ matrix.name }}-${{ github.sha }}
           restore-keys: ${{ matrix.name }}-
+      - uses: ./.github/actions/toolchain
       - run: ${{ matrix.run }}
   # The runners have version 2 of the control groups, so these tests use kind, which is installed there.
   kubernetes:
@@ -60,6 +61,7 @@ jobs:
             ~/.cache/natsctl
           key: kubernetes-${{ github.sha }}
           restore-keys: kubernetes-
+      - uses: ./.github/actions/toolchain
       - uses: azure/setup-helm@9bc31f4ebc9c6b171d7bfbaa5d006ae7abdb4310  # v5.0.1
       - run: kind create cluster
       - run: make test-kubernetes NATSCTL_TEST_CONTEXT=kind-kind

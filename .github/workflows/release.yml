@@ -27,6 +27,7 @@ jobs:
       - name: Check that the tag names the version
         if: github.ref_type == 'tag'
         run: grep -F "project(natsctl VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+      - uses: ./.github/actions/toolchain
       - run: make dist image
       # The checks `image` and `systemd-unit` start a container engine and boot a host, which needs a whole machine.
       - run: >-

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/authenticator.h"
 
-#include "base/contains.h"
 #include "broker/accounts/distinguished_name.h"
 #include "broker/accounts/password.h"
 #include "broker/accounts/pending_responses.h"
@@ -185,15 +184,16 @@ const CalloutRules* Authenticator::service_for(const Credentials& credentials,
   const std::string& presented_name = !credentials.nkey.empty()   ? credentials.nkey
                                       : !credentials.user.empty() ? credentials.user
                                                                   : credentials.token;
-  if (base::contains(callout.users,
-                     identity && !identity->user.empty() ? identity->user : presented_name)) {
+  if (std::ranges::contains(
+          callout.users, identity && !identity->user.empty() ? identity->user : presented_name)) {
     return nullptr;
   }
 
   const bool has_account = identity && identity->account != anonymous_.account;
-  const bool is_exempt = has_account && credentials.connection_type != ConnectionType::leafnode &&
-                         !callout.allowed_accounts.empty() &&
-                         !base::contains(callout.allowed_accounts, identity->account->name());
+  const bool is_exempt =
+      has_account && credentials.connection_type != ConnectionType::leafnode &&
+      !callout.allowed_accounts.empty() &&
+      !std::ranges::contains(callout.allowed_accounts, identity->account->name());
   return is_exempt ? nullptr : &callout;
 }
 

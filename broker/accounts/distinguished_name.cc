@@ -31,7 +31,7 @@ std::string_view known_type(std::string_view text) {
 // `rest`.
 std::string_view read_until(std::string_view ends, std::string_view& rest) {
   std::size_t at = 0;
-  while (at < rest.size() && ends.find(rest[at]) == std::string_view::npos)
+  while (at < rest.size() && !ends.contains(rest[at]))
     at += rest[at] == '\\' ? 2 : 1;
   const std::string_view piece = rest.substr(0, at);
   rest.remove_prefix(piece.size());
@@ -59,7 +59,7 @@ std::string escaped(const std::string& value) {
   std::string result;
   for (std::size_t i = 0; i < value.size(); ++i) {
     const bool outer = i == 0 || i + 1 == value.size();
-    const bool special = std::string_view(",+\"\\<>;").find(value[i]) != std::string_view::npos;
+    const bool special = std::string_view(",+\"\\<>;").contains(value[i]);
     if (special || (value[i] == ' ' && outer) || (value[i] == '#' && i == 0)) result += '\\';
     result += value[i];
   }

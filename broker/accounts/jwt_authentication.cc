@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/jwt_authentication.h"
 
-#include "base/contains.h"
 #include "broker/accounts/claimed_user.h"
 #include "broker/claims/networks.h"
 #include "nats/nkey.h"
@@ -68,7 +67,7 @@ base::Result<Identity> authenticate_user_jwt(OperatorAccounts& accounts,
   if (check(user, accounts.now_seconds()).block(true)) return refused("User JWT no longer valid");
 
   const auto& pinned = accounts.rules().pinned_accounts;
-  if (!pinned.empty() && !base::contains(pinned, user.account())) {
+  if (!pinned.empty() && !std::ranges::contains(pinned, user.account())) {
     accounts.count_pinned_account_failure();
     return refused("Account " + user.account() + " not listed as operator pinned account");
   }
@@ -112,7 +111,7 @@ bool is_outdated(const JwtLogin& login) {
 bool needs_auth_callout(const Identity& identity) {
   const auto& authorization = identity.grant->account_claims->claims.authorization;
   const auto& users = authorization.users;
-  return authorization.is_enabled() && !base::contains(users, identity.user);
+  return authorization.is_enabled() && !std::ranges::contains(users, identity.user);
 }
 
 ClaimStatus claim_status(const Identity& identity, const KnownClaims& now) {

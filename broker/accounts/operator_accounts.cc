@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/operator_accounts.h"
 
-#include "base/contains.h"
 #include "broker/log/log.h"
 #include "nats/nkey.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -19,7 +20,7 @@ constexpr std::chrono::seconds kMinClaimsAge{1};
 }  // namespace
 
 bool OperatorRules::trusts(const std::string& key) const {
-  return base::contains(trusted_keys, key);
+  return std::ranges::contains(trusted_keys, key);
 }
 
 OperatorAccounts::OperatorAccounts(OperatorRules rules,
@@ -43,7 +44,7 @@ base::Result<std::shared_ptr<const KnownClaims>> OperatorAccounts::verify(
   if (check(claims, now_seconds()).block(true)) return invalid;
   if (claims.claims.subject != key) return invalid;
   auto known = std::make_shared<KnownClaims>();
-  known->own_key_signs = !base::contains(rules_.strict_keys, claims.claims.issuer);
+  known->own_key_signs = !std::ranges::contains(rules_.strict_keys, claims.claims.issuer);
   known->claims = std::move(claims);
   known->token = token;
   known->updated = now_();

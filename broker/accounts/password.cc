@@ -71,8 +71,8 @@ Comparisons& comparisons() {
 bool is_bcrypt(std::string_view configured) {
   constexpr std::string_view kVariants = "abxy";
   return configured.size() > 7 && configured[0] == '$' && configured[1] == '2' &&
-         kVariants.find(configured[2]) != std::string_view::npos && configured[3] == '$' &&
-         is_digit(configured[4]) && is_digit(configured[5]) && configured[6] == '$';
+         kVariants.contains(configured[2]) && configured[3] == '$' && is_digit(configured[4]) &&
+         is_digit(configured[5]) && configured[6] == '$';
 }
 
 bool password_matches(const std::string& configured, const std::string& given) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/accounts/sharing_check.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/subjects/subject.h"
 
@@ -45,7 +44,7 @@ bool grants_access(const ExportAccess& access,
            tokens[access.account_position - 1] == importer;
   }
   if (access.token_required) return permitted;
-  return base::contains(access.accounts, importer);
+  return std::ranges::contains(access.accounts, importer);
 }
 
 template <class Exports, class Import>

@@ -33,11 +33,11 @@ void check_times(const Claims& claims, std::int64_t now, Issues& issues) {
 void check_subject(std::string_view subject, Issues& issues) {
   if (subject.empty()) return issues.error("subject cannot be empty");
   const std::string name = "subject " + base::in_quotes(subject);
-  if (subject.find(' ') != std::string_view::npos) issues.error(name + " cannot have spaces");
+  if (subject.contains(' ')) issues.error(name + " cannot have spaces");
   if (subject.front() == '.' || subject.back() == '.') {
     issues.error(name + " cannot start or end with a `.`");
   }
-  if (subject.find("..") != std::string_view::npos) {
+  if (subject.contains("..")) {
     issues.error(name + " cannot contain consecutive `.`");
   }
 }

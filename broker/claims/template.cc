@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/claims/template.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/subjects/subject.h"
 
@@ -94,7 +93,7 @@ bool fill_subjects(ClaimedSubjects& subjects, const Filler& filler) {
   fill_list(subjects.allow, filler);
   if (!fill_list(subjects.deny, filler)) return false;
   const auto& deny = subjects.deny;
-  if (limited && subjects.allow.empty() && !base::contains(deny, ">")) {
+  if (limited && subjects.allow.empty() && !std::ranges::contains(deny, ">")) {
     subjects.deny.emplace_back(">");
   }
   return true;

@@ -33,7 +33,7 @@ std::optional<seconds> parse_clock(const std::string& text) {
 class ZoneFile {
  public:
   static std::optional<ZoneFile> open(const std::string& name) {
-    if (name.empty() || name.front() == '/' || name.find("..") != std::string::npos) {
+    if (name.empty() || name.front() == '/' || name.contains("..")) {
       return std::nullopt;
     }
     auto bytes = base::read_file("/usr/share/zoneinfo/" + name);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/gossip.h"
 
-#include "base/contains.h"
 #include "broker/protocol/lines.h"
 
 #include <algorithm>
@@ -19,7 +18,7 @@ std::vector<std::string> collect_urls(const Mesh& mesh,
   for (const Peer& peer : mesh.table().all()) {
     if (peer.lame_duck) continue;
     for (const std::string& url : peer.info.*peer_urls) {
-      if (!base::contains(urls, url)) urls.push_back(url);
+      if (!std::ranges::contains(urls, url)) urls.push_back(url);
     }
   }
   return urls;
@@ -78,7 +77,7 @@ std::vector<std::string> leafnode_urls(const Mesh& mesh) {
   std::vector<std::string> urls;
   for (const Peer& peer : mesh.table().all()) {
     for (const std::string& url : peer.info.leafnode_urls) {
-      if (!base::contains(urls, url)) urls.push_back(url);
+      if (!std::ranges::contains(urls, url)) urls.push_back(url);
     }
   }
   return urls;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_authorization.h"
 
-#include "base/contains.h"
 #include "broker/accounts/password.h"
 #include "broker/sessions/certificate_names.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -13,7 +14,7 @@ bool is_certificate_authorized(const ClusterSettings& settings, const TlsPeer& p
   if (settings.tls->check_known_urls && is_known_host(peer, settings.routes)) return true;
   const auto names = certificate_names(peer);
   return settings.map_certificates && !settings.user.empty() &&
-         base::contains(names, settings.user);
+         std::ranges::contains(names, settings.user);
 }
 
 bool uses_certificate(const ClusterSettings& settings) {

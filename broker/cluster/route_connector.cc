@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_connector.h"
 
-#include "base/contains.h"
 #include "broker/cluster/gossip.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/reconnector.h"
 #include "broker/log/log.h"
 
+#include <algorithm>
 #include <random>
 
 namespace broker {
@@ -98,16 +98,17 @@ void RouteConnector::stop() {
 void RouteConnector::reload(const ClusterSettings& before) {
   const auto settings = mesh_.settings();
   for (const nats::Url& url : before.routes) {
-    if (base::contains(settings->routes, url)) continue;
+    if (std::ranges::contains(settings->routes, url)) continue;
     pending_.erase(address_key(url));
     for (const Peer& peer : mesh_.table().connections()) {
-      if (base::contains(peer.configured, url)) mesh_.close(peer, CloseReason::route_removed);
+      if (std::ranges::contains(peer.configured, url))
+        mesh_.close(peer, CloseReason::route_removed);
     }
   }
 
   // Added routes come last: one may have the address of a removed route, with a different password.
   for (const nats::Url& url : settings->routes) {
-    if (!base::contains(before.routes, url)) solicit({url, true}, {}, false);
+    if (!std::ranges::contains(before.routes, url)) solicit({url, true}, {}, false);
   }
 }
 
@@ -174,7 +175,7 @@ void RouteConnector::solicit(const RouteTarget& target, base::nanoseconds after,
   if (stopped_) return;
   if (reconnect)
     log::debug("Attempting reconnect for solicited route \"{}\"", target.url.redacted());
-  if (target.configured && !base::contains(mesh_.settings()->routes, target.url)) return;
+  if (target.configured && !std::ranges::contains(mesh_.settings()->routes, target.url)) return;
   if (is_own_address(target.url)) {
     log::debug("Detected route to self, ignoring \"{}\"", target.url.redacted());
     return;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_pool.h"
 
-#include "base/contains.h"
-
+#include <algorithm>
 #include <cstdint>
 
 namespace broker {
 
 bool RoutePool::has_dedicated_route(std::string_view account) const {
-  return base::contains(accounts, account);
+  return std::ranges::contains(accounts, account);
 }
 
 // Uses the 32-bit FNV-1a hash, like nats-server.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/cluster/route_table.h"
 
-#include "base/contains.h"
-
 #include <algorithm>
 #include <unordered_set>
 
@@ -47,7 +45,7 @@ RouteTable::Outcome RouteTable::add(Peer& peer, int pool_size) {
   const std::string& id = peer.info.server_id;
   auto& configured = servers_[id].configured;
   for (const nats::Url& url : peer.configured) {
-    if (!base::contains(configured, url)) configured.push_back(url);
+    if (!std::ranges::contains(configured, url)) configured.push_back(url);
   }
 
   const bool has_connection = has_pooled_connection(id);
@@ -105,7 +103,7 @@ void RouteTable::remove_from_pool(std::string_view server_id, const std::string&
   const auto server = servers_.find(server_id);
   if (server == servers_.end()) return;
   auto& accounts = server->second.dedicated_accounts;
-  if (!base::contains(accounts, account)) accounts.push_back(account);
+  if (!std::ranges::contains(accounts, account)) accounts.push_back(account);
 }
 
 void RouteTable::return_to_pool(const std::string& account) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/dispatch/interest_registry.h"
 
-#include "base/contains.h"
-
 #include <algorithm>
 
 namespace broker {
@@ -144,7 +142,7 @@ void InterestRegistry::append_interests(const Key& key,
   std::vector<std::string_view> seen;
   for (const SourceCount& item : entry.others) {
     const std::string& origin = item.source.origin;
-    if (origin.empty() || base::contains(seen, origin)) continue;
+    if (origin.empty() || std::ranges::contains(seen, origin)) continue;
     seen.emplace_back(origin);
     append(count(entry, origin), origin);
   }

@@ -66,7 +66,7 @@ bool is_odd_hex(std::string_view digits) {
   if (!std::all_of(digits.begin(), digits.end(), [](unsigned char c) { return std::isxdigit(c); }))
     return false;
   constexpr std::string_view kOdd = "13579bdfBDF";
-  return kOdd.find(digits.back()) != std::string_view::npos;
+  return kOdd.contains(digits.back());
 }
 
 const std::string* first_value(const Headers& headers, const std::string& name) {

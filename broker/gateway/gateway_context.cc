@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/gateway/gateway_context.h"
 
-#include "base/contains.h"
 #include "broker/dispatch/delivery.h"
 #include "broker/dispatch/message_trace.h"
 #include "broker/dispatch/routed_reply_table.h"
@@ -9,6 +8,8 @@
 #include "broker/gateway/gateway_session.h"
 #include "broker/protocol/lines.h"
 #include "broker/protocol/scan.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -221,7 +222,7 @@ unsigned GatewayContext::send(const GatewayMessage& outgoing) {
   }
 
   for (const MatchedGroup& group : match.groups) {
-    if (base::contains(outgoing.served, group.queue)) continue;
+    if (std::ranges::contains(outgoing.served, group.queue)) continue;
     if (outgoing.only_named && !has_token(outgoing.named, group.queue)) continue;
     const SubscriptionPtr* chosen = find_lowest_rtt_member(group, subject);
     if (chosen == nullptr) continue;

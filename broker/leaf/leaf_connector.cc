@@ -17,8 +17,7 @@ namespace {
 constexpr base::nanoseconds kSharedSystemAccountDelay = std::chrono::milliseconds(250);
 
 bool is_ip_address(const std::string& host) {
-  return host.find_first_not_of("0123456789.") == std::string::npos ||
-         host.find(':') != std::string::npos;
+  return host.find_first_not_of("0123456789.") == std::string::npos || host.contains(':');
 }
 
 bool same_address(const nats::Url& a, const nats::Url& b) {

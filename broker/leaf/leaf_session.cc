@@ -76,7 +76,7 @@ bool is_older(const std::string& version, const std::string& min_version) {
 }
 
 bool has_spaces(const std::string& name) {
-  return name.find(' ') != std::string::npos;
+  return name.contains(' ');
 }
 
 // Returns whether a leaf node is accepted without authentication. Users of accounts can
@@ -218,9 +218,7 @@ void LeafSession::on_batch_end() {
 // known errors.
 void LeafSession::on_err(std::string_view text) {
   log::error("{} - Leafnode Error '{}'", label(), text);
-  const auto has = [&](std::string_view words) {
-    return text.find(words) != std::string_view::npos;
-  };
+  const auto has = [&](std::string_view words) { return text.contains(words); };
   if (has("remote leafnode has same cluster name")) {
     reconnect_penalty_ = kLoopReconnectDelay;
     log::error(

@@ -17,7 +17,7 @@ foreach(version ${BROKER_VERSION} ${BROKER_NEXT_VERSION})
   target_compile_definitions(${target} PRIVATE BROKER_RELEASE="${version}")
   if(PORTABLE_BROKER AND STATIC_ssl AND STATIC_crypto)
     target_link_libraries(${target} PRIVATE ${STATIC_ssl} ${STATIC_crypto} ${LIBRARY_z} $<$<BOOL:${STATIC_zstd}>:${STATIC_zstd}>)
-    target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc -Wl,--as-needed)
+    target_link_options(${target} PRIVATE LINKER:--as-needed)
   endif()
   set_target_properties(${target} PROPERTIES OUTPUT_NAME nats-broker
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/releases/${version})

@@ -74,9 +74,9 @@ base::Result<void> set_cluster(const std::string& value, Options& options) {
     cluster.port = 0;
     return {};
   }
-  if (value.find("://") == std::string::npos) {
+  if (!value.contains("://")) {
     const bool digit_first = value[0] >= '0' && value[0] <= '9';
-    if (digit_first && value.find(':') != std::string::npos) {
+    if (digit_first && value.contains(':')) {
       return refused("parse \"" + value + "\": first path segment in URL cannot contain colon");
     }
     return refused("missing port in address");

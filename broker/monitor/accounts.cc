@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/monitor/account_detail.h"
 #include "broker/monitor/endpoints.h"
@@ -66,7 +65,7 @@ base::Result<Answer> accstatz_page(const MonitorContext& context, const Query& q
   const auto names = query.text("accs").empty() ? std::vector<std::string>{}
                                                 : base::split(query.text("accs"), ',');
   const auto is_selected = [&](const std::string& name) {
-    return names.empty() || base::contains(names, name);
+    return names.empty() || std::ranges::contains(names, name);
   };
 
   auto activity =

@@ -47,8 +47,7 @@ base::Result<Answer> ipqueuesz_page(const MonitorContext&, const Query& query) {
   const std::string filter = query.text("queues");
   const bool all = TRY(query.flag("all"));
   for (const char* name : {"SendQ", "System recvQ", "System recvQ Pings", "System sendQ"}) {
-    if (all && std::string_view(name).find(filter) != std::string_view::npos)
-      queues.set(name, empty_queue);
+    if (all && std::string_view(name).contains(filter)) queues.set(name, empty_queue);
   }
   return Answer::json(std::move(queues));
 }

@@ -53,9 +53,7 @@ ProxyHeader parse_v1_fields(std::string_view line, std::size_t bytes) {
   if (!is_port(words[3])) return invalid_header(fmt::format("invalid source port: {}", words[3]));
   if (!is_port(words[4])) return invalid_header(fmt::format("invalid dest port: {}", words[4]));
 
-  const auto is_ipv6 = [](const std::string& address) {
-    return address.find(':') != std::string::npos;
-  };
+  const auto is_ipv6 = [](const std::string& address) { return address.contains(':'); };
   if (words[0] == "TCP4") {
     if (is_ipv6(from) || is_ipv6(to))
       return invalid_header(fmt::format("{}: TCP4 with IPv6 address", kInvalid));

@@ -23,7 +23,7 @@ Address query_address(int fd, AddressQuery query) {
 }  // namespace
 
 std::string to_string(const Address& address) {
-  const bool v6 = address.ip.find(':') != std::string::npos;
+  const bool v6 = address.ip.contains(':');
   return v6 ? fmt::format("[{}]:{}", address.ip, address.port)
             : fmt::format("{}:{}", address.ip, address.port);
 }

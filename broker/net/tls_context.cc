@@ -48,7 +48,7 @@ base::Result<void> check_readable(const std::string& path) {
 // OpenSSL's error for the content of a file, in Go's wording where known.
 std::string describe_load_error(const std::string& path, const std::string& part) {
   const auto content = base::read_file(path);
-  if (!content || content->find("-----BEGIN ") == std::string::npos) {
+  if (!content || !content->contains("-----BEGIN ")) {
     ERR_clear_error();
     return "tls: failed to find any PEM data in " + part + " input";
   }

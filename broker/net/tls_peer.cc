@@ -101,7 +101,7 @@ base::Result<void> check_staple(SSL* ssl) {
   };
 
   const unsigned char* bytes = nullptr;
-  const long size = SSL_get_tlsext_status_ocsp_resp(ssl, &bytes);
+  const long size = SSL_get_tlsext_status_ocsp_resp(ssl, static_cast<void*>(&bytes));
   if (bytes == nullptr || size <= 0) return refused("peer missing OCSP Staple");
   const auto subjects = ocsp_subjects(verified_chain_pem(ssl));
   if (subjects.empty()) return refused("peer missing TLS verified chains");

@@ -38,7 +38,7 @@ std::optional<OcspResponse> PeerStatus::find_cached(const OcspSubject& subject,
   const std::lock_guard lock(mutex_);
   const auto found = responses_.find(base::sha256(subject.certificate));
   if (found == responses_.end()) return std::nullopt;
-  const OcspResponse response = found->second;
+  OcspResponse response = found->second;
   const bool is_kept = preserve_revoked_ && response.status == OcspStatus::revoked;
   if (!is_current(response, rules, base::wall_now()) && !is_kept) responses_.erase(found);
   return response;

@@ -82,7 +82,8 @@ inline bool take_sizes(const char*& at, const char* end, Operation& op, std::siz
   if (op.verb == Verb::hpub || op.verb == Verb::hmsg) {
     // The general parser handles a header size of 0.
     if (!take_number(at, end, op.header_bytes) || op.header_bytes == 0) return false;
-    if (at == end || *at++ != ' ') return false;
+    if (at == end || *at != ' ') return false;
+    ++at;
   }
   if (!take_number(at, end, body_bytes) || op.header_bytes > body_bytes) return false;
   if (end - at < 2 || at[0] != '\r' || at[1] != '\n') return false;

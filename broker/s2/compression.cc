@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/s2/compression.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -114,7 +113,7 @@ base::Result<std::string> choose_mode(std::string_view own, std::string_view pee
   if (peer_mode == kAcceptCompression) {
     return std::string(own == kAcceptCompression ? kCompressionOff : own);
   }
-  if (!base::contains(kKnown, peer_mode)) {
+  if (!std::ranges::contains(kKnown, peer_mode)) {
     return invalid_compression("unsupported route compression mode \"" + std::string(peer_mode) +
                                "\"");
   }

@@ -37,6 +37,8 @@ const ConfigValue& error_location(const ConfigValue& entry) {
   return entry.fields().empty() ? entry : entry.fields().front().value;
 }
 
+const ConfigValue& error_location(ConfigValue&&) = delete;  // the result would dangle
+
 void apply_nkey(ParsedUser& read, const ConfigValue& entry, ConfigReport& report) {
   if (!nats::is_nkey(read.nkey, nats::NkeyKind::user)) {
     report.error(error_location(entry), "Not a valid public nkey for a user");

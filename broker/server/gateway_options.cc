@@ -2,7 +2,6 @@
 
 // The gateway block. Source: nats-server server/opts.go (parseGateway, parseGateways,
 // validateGatewayOptions); error texts and positions checked on 2.9.10, 2.10.27 and 2.15.1
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/server/options_reader.h"
 #include "broker/server/plain_fields.h"
@@ -39,7 +38,7 @@ void read_urls(const ConfigValue& list, RemoteCluster& remote, ConfigReport& rep
   std::vector<std::string> seen;
   for (const ConfigValue& item : list.items()) {
     const bool is_text = item.is(Kind::text);
-    if (is_text && base::contains(seen, item.as_text())) {
+    if (is_text && std::ranges::contains(seen, item.as_text())) {
       report.warn(
           item,
           "invalid use of field \"" + item.as_text() + "\": Duplicate gateway entry detected");

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/server/identity_options.h"
 
-#include "base/contains.h"
 #include "base/text.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -23,7 +24,7 @@ void read_tags(const ConfigField& field, Options& options, ConfigReport& report)
   options.tags.clear();
   for (const std::string& each : *tags) {
     std::string tag = normalize_tag(each);
-    const bool is_duplicate = base::contains(options.tags, tag);
+    const bool is_duplicate = std::ranges::contains(options.tags, tag);
     if (!tag.empty() && !is_duplicate) options.tags.push_back(std::move(tag));
   }
 }

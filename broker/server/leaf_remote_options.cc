@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Remotes of the leafnodes block: the hubs to connect to.
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/server/leaf_options.h"
 #include "broker/server/options.h"
@@ -10,6 +9,8 @@
 #include "broker/server/tls_options.h"
 #include "broker/subjects/subject.h"
 #include "nats/nkey.h"
+
+#include <algorithm>
 
 namespace broker {
 namespace {
@@ -46,7 +47,7 @@ void read_urls(const ConfigField& field, LeafRemoteSettings& remote, ConfigRepor
   std::vector<std::string> seen;
   for (const ConfigValue& item : value.items()) {
     const std::string text = item.is(Kind::text) ? item.as_text() : std::string();
-    if (!text.empty() && base::contains(seen, text)) {
+    if (!text.empty() && std::ranges::contains(seen, text)) {
       report.warn(item, "invalid use of field \"" + text + "\": Duplicate leafnode entry detected");
       continue;
     }

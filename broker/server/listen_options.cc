@@ -39,7 +39,7 @@ void read_listen(const ConfigField& field, std::string& host, int& port, ConfigR
   const auto colon = text.rfind(':');
   const std::string_view head = std::string_view(text).substr(0, colon);
   const bool bracketed = head.starts_with('[') && head.ends_with(']');
-  if (colon == std::string::npos || (!bracketed && head.find(':') != std::string_view::npos)) {
+  if (colon == std::string::npos || (!bracketed && head.contains(':'))) {
     report.error(value, "could not parse address string \"" + text + "\"");
     return;
   }

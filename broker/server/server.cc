@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/server/server.h"
 
-#include "base/contains.h"
 #include "broker/cluster/route_session.h"
 #include "broker/dispatch/account_sharing.h"
 #include "broker/leaf/leaf_session.h"
@@ -638,7 +637,7 @@ void Server::on_cluster_changed() {
   ClusterState state = cluster_->state();
   const auto own = own_websocket_urls();
   std::erase_if(state.websocket_urls,
-                [&](const std::string& url) { return base::contains(own, url); });
+                [&](const std::string& url) { return std::ranges::contains(own, url); });
   leafs_->set_cluster(std::move(state.name),
                       {std::move(state.leafnode_urls), std::move(state.websocket_urls)});
 }

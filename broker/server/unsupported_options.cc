@@ -60,8 +60,7 @@ std::string size_error(const ConfigValue& value) {
   if (!base::parse_int(digits)) {
     return "strconv.ParseInt: parsing \"" + digits + "\": invalid syntax";
   }
-  const bool has_valid_suffix =
-      std::string_view("KMGT").find(size.back()) != std::string_view::npos;
+  const bool has_valid_suffix = std::string_view("KMGT").contains(size.back());
   return has_valid_suffix ? "" : "sizes defined as strings must end in K, M, G, T";
 }
 

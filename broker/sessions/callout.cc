@@ -186,7 +186,7 @@ void Callout::subscribe(Account& account) {
 void Callout::on_response(const Received& message) {
   auto found = pending_.extract(std::string(message.subject));
   if (found.empty()) return;  // too late, or a duplicate
-  const auto pending = found.mapped();
+  const auto pending = std::move(found.mapped());
   pending->timer.reset();
   // In operator mode, verifying the response may have to fetch accounts.
   Workers& workers = client_.worker().all();

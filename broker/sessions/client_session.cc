@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/sessions/client_session.h"
 
-#include "base/contains.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "broker/dispatch/message_trace.h"
@@ -666,7 +665,7 @@ void ClientSession::reload(std::shared_ptr<const ClientRules> rules) {
   if (identity_.account == nullptr) update_limits();
 
   const auto& proxies = rules_->authenticator->rules().trusted_proxies;
-  if (!state_.proxy.empty() && !base::contains(proxies, state_.proxy.text()))
+  if (!state_.proxy.empty() && !std::ranges::contains(proxies, state_.proxy.text()))
     return reject_login(proxy_auth_failure(account_or_global(), CloseReason::proxy_not_trusted));
 
   const bool is_operator_mode = rules_->authenticator->trusted() != nullptr;

@@ -73,7 +73,7 @@ std::string make_label(const PendingConnection& link,
                        std::string_view id_prefix,
                        std::uint64_t id) {
   std::string from = link.forwarded_for;
-  if (from.find(':') != std::string::npos) from = "[" + from + "]";
+  if (from.contains(':')) from = "[" + from + "]";
   if (!from.empty()) from += "/";
   if (id_prefix.empty()) id_prefix = default_id_prefix(kind);
   return fmt::format("{}{} - {}:{}", from, to_string(link.remote), id_prefix, id);

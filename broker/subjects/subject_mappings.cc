@@ -46,7 +46,8 @@ base::Result<void> SubjectMappings::add(const Mapping& mapping) {
   for (const MappingDestination& to : mapping.destinations) {
     if (!seen.insert(to.subject).second)
       return invalid_mapping("duplicate entry for \"" + to.subject + "\"");
-    if ((totals[to.cluster] += to.weight) > kTotalWeight)
+    totals[to.cluster] += to.weight;
+    if (totals[to.cluster] > kTotalWeight)
       return invalid_mapping("total weight needs to be <= 100");
     TRY(check_mapping_destination(to.subject));
     auto transform = TRY(SubjectTransform::make(mapping.source, to.subject, Kind::any));

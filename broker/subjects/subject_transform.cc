@@ -161,7 +161,7 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
     read.of = {TRY(index_at(0))};
     if (function != Function::split) {
       read.number = static_cast<std::int64_t>(TRY(index_at(1)));
-    } else if (arguments[1].find(' ') != std::string::npos) {
+    } else if (arguments[1].contains(' ')) {
       return invalid_destination("function argument is invalid or in the wrong format", token);
     } else {
       read.text = arguments[1];
@@ -336,8 +336,7 @@ std::string without_placeholders(std::string_view destination) {
     const auto call = parse_call(token);
     const bool dollar = token.size() > 1 && token[0] == '$' && token[1] >= '1' && token[1] <= '9';
     const bool function = call && is_function_name(call->name, "wildcard") &&
-                          !call->arguments.empty() &&
-                          call->arguments.find(',') == std::string_view::npos;
+                          !call->arguments.empty() && !call->arguments.contains(',');
     result += dollar || function ? std::string_view("*") : token;
   }
   return result;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/subjects/sublist.h"
 
-#include "base/contains.h"
 #include "broker/subjects/subject.h"
 #include "broker/subjects/text_hash.h"
 
@@ -17,11 +16,11 @@ namespace {
 
 bool has_empty_token(std::string_view subject) {
   return subject.empty() || subject.front() == '.' || subject.back() == '.' ||
-         subject.find("..") != std::string_view::npos;
+         subject.contains("..");
 }
 
 void add_route(Match& match, const std::shared_ptr<ConnectionHandle>& to) {
-  if (!base::contains(match.routes, to)) match.routes.push_back(to);
+  if (!std::ranges::contains(match.routes, to)) match.routes.push_back(to);
 }
 
 // Returns the list in `group` that `member` belongs to. Routed interest on behalf of a leaf node

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/account_claims_service.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/log/log.h"
 #include "broker/system/claims_responses.h"
 #include "broker/system/other_servers.h"
 #include "nats/nkey.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -45,7 +46,7 @@ std::string rejection_reason(const Claims& claims,
                              const std::string& system_account) {
   if (claims.subject != claims.issuer) return "not self signed";
   const auto keys = trusted.trusted_keys();
-  if (!base::contains(keys, claims.issuer)) return "not trusted";
+  if (!std::ranges::contains(keys, claims.issuer)) return "not trusted";
   const base::Json& accounts = claims.body["nats"]["accounts"];
   if (!accounts.is_array()) return "malformed request";
   for (const base::Json& account : accounts.items()) {

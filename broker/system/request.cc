@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/system/request.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/server/identity_options.h"
 
@@ -67,7 +66,7 @@ base::Result<bool> matches_filter(const Json& payload,
   if (request == nullptr || request->is_null()) return true;
   if (!request->is_text()) return type_mismatch_error(name);
   if (payload["exact_match"].boolean()) return request->text().empty() || value == request->text();
-  return value.find(request->text()) != std::string::npos;
+  return value.contains(request->text());
 }
 
 }  // namespace
@@ -89,7 +88,7 @@ base::Result<bool> is_addressed_to(const Server& server, const Json& payload) {
   const auto options = server.options();
   const auto has_tag = [&](const std::string& tag) {
     const auto& server_tags = options->tags;
-    return base::contains(server_tags, normalize_tag(tag));
+    return std::ranges::contains(server_tags, normalize_tag(tag));
   };
   const auto tags = payload["tags"].texts();
   return is_match && std::all_of(tags.begin(), tags.end(), has_tag) &&

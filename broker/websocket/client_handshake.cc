@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/websocket/client_handshake.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "broker/websocket/upgrade.h"
+
+#include <algorithm>
 
 namespace broker {
 
@@ -18,7 +19,7 @@ std::vector<std::string> compression_offer(const HttpResponse& response) {
     auto words = base::split(extension, ';');
     for (std::string& word : words)
       word = base::lower(base::trim(word));
-    if (base::contains(words, "permessage-deflate")) return words;
+    if (std::ranges::contains(words, "permessage-deflate")) return words;
   }
   return {};
 }
@@ -49,7 +50,7 @@ base::Result<WebsocketResponse> parse_websocket_response(std::string_view head,
   WebsocketResponse options;
   if (request.compression) {
     const auto offer = compression_offer(response);
-    const auto has_parameter = [&](const char* word) { return base::contains(offer, word); };
+    const auto has_parameter = [&](const char* word) { return std::ranges::contains(offer, word); };
     options.compression = !offer.empty();
     const bool no_context =
         has_parameter("server_no_context_takeover") && has_parameter("client_no_context_takeover");

@@ -3,10 +3,10 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/text.h"
 
+#include <algorithm>
 #include <ctime>
 
 #include <arpa/inet.h>
@@ -43,7 +43,7 @@ base::Result<std::pair<std::string, std::string>> host_and_port(bool secure,
   const bool has_port =
       colon != std::string_view::npos && (bracket == std::string_view::npos || colon > bracket);
   std::string_view host = text.substr(0, has_port ? colon : text.size());
-  if (bracket == std::string_view::npos && host.find(':') != std::string_view::npos) {
+  if (bracket == std::string_view::npos && host.contains(':')) {
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("address {}: too many colons in address", text));
   }
@@ -102,7 +102,7 @@ std::optional<std::string> check_origin(const HttpRequest& request,
   }
 
   const auto& allowed = settings.allowed_origins;
-  if (allowed.empty() || base::contains(allowed, *origin)) {
+  if (allowed.empty() || std::ranges::contains(allowed, *origin)) {
     return std::nullopt;
   }
   return "not in the allowed list";
@@ -212,8 +212,7 @@ std::variant<Upgrade, UpgradeError> handle_upgrade(std::string_view head,
     upgrade.small_frames = agent.starts_with("Mozilla/");
     // Only Safari sends both "Version/" and "Safari/"; other browsers send just "Safari/".
     upgrade.whole_messages = upgrade.small_frames && upgrade.compression &&
-                             agent.find("Version/") != std::string::npos &&
-                             agent.find("Safari/") != std::string::npos;
+                             agent.contains("Version/") && agent.contains("Safari/");
     upgrade.cookies = request->cookies();
   }
 

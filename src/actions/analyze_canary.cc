@@ -13,7 +13,6 @@
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/meta_leader.h"
 #include "actions/jetstream/replicas.h"
-#include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
 #include "canary/observer.h"

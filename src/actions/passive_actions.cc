@@ -3,7 +3,6 @@
 #include "actions/clients/reconnects.h"
 #include "actions/common/manual_commands.h"
 #include "actions/jetstream/replicas.h"
-#include "base/contains.h"
 #include "base/lease_check.h"
 #include "base/process.h"
 #include "base/surroundings.h"
@@ -34,7 +33,7 @@ using base::Result;
 // stall its mirror or sources (I29).
 Result<void> keep_scaled_streams_flowing(Context& context) {
   const auto& gate = context.step.gate;
-  if (!gate || !base::contains(gate->conditions, "sources-followed")) return {};
+  if (!gate || !std::ranges::contains(gate->conditions, "sources-followed")) return {};
   return run_best_effort(context, {.failure = "mirror or source may be stalled", .attempt = [&] {
                                      return restart_stalled_sources(context,
                                                                     keys_of(context.scaled));

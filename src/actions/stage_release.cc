@@ -2,7 +2,6 @@
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/server.h"
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/workers.h"
 #include "checks/test_config.h"
@@ -11,6 +10,7 @@
 #include "playbook/playbook.h"
 #include "release/complete_releases.h"
 
+#include <algorithm>
 #include <mutex>
 
 // stage-release: installs the new binary next to the active one on every node and keeps the running
@@ -34,7 +34,7 @@ base::Result<bool> is_staged(Context& context, const plan::Node& node) {
   const auto facts = TRY(executor->facts());
   const auto& release = context.plan.release_of(node);
   const bool is_managed = !facts.running || !facts.running->release.empty();
-  return is_managed && base::contains(facts.releases, release.version) &&
+  return is_managed && std::ranges::contains(facts.releases, release.version) &&
          release::find_staged(*executor, release, node).has_value();
 }
 

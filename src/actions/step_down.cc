@@ -5,7 +5,6 @@
 #include "actions/common/server.h"
 #include "actions/jetstream/meta_leader.h"
 #include "actions/jetstream/replicas.h"
-#include "base/contains.h"
 #include "cluster/leader_moves.h"
 #include "cluster/restart_risks.h"
 
@@ -39,7 +38,7 @@ const findings::Kind kNotKeptOnline(
 // Returns the members that restart after the step's node. Returns none during a rollback, which
 // does not follow the order of the run's steps.
 std::vector<std::string> later_members(const Context& context) {
-  if (!context.steps || !base::contains(context.steps->list, context.step)) return {};
+  if (!context.steps || !std::ranges::contains(context.steps->list, context.step)) return {};
   auto members = playbook::members_of(*context.steps);
   members.erase(members.begin(), std::ranges::find(members, context.step.node));
   std::erase(members, context.step.node);

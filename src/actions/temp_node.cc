@@ -6,7 +6,6 @@
 #include "actions/common/route_rejection.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/replicas.h"
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
@@ -131,7 +130,7 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
   if (const auto* sample = now.find(node.name); sample && sample->varz) return {};
   const auto facts = TRY(TRY(executor_of(context, node.name))->facts());
   const auto address = node.monitor ? node.monitor : node.client;
-  if (!facts.running || !base::contains(facts.running->listens, address.port) ||
+  if (!facts.running || !std::ranges::contains(facts.running->listens, address.port) ||
       !net::is_out_of_reach(net::with_host_zone(address, node.executor)))
     return {};
   return Error(

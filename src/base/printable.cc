@@ -41,7 +41,7 @@ std::string escape_controls(std::string_view text, std::string_view kept) {
   std::string result;
   while (!text.empty()) {
     const auto [code, bytes] = first_character(text);
-    if (is_control(code) && kept.find(text.front()) == std::string_view::npos) {
+    if (is_control(code) && !kept.contains(text.front())) {
       result += fmt::format("\\u{:04x}", code);
     } else {
       result += text.substr(0, bytes);

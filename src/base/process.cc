@@ -120,8 +120,7 @@ Result<int> spawn(const Launch& child) {
   ::posix_spawnattr_setflags(&attributes, static_cast<short>(flags));
 
   const auto& name = child.argv.front();
-  const auto program =
-      name.find('/') != std::string::npos ? fs::path(name) : bp::environment::find_executable(name);
+  const auto program = name.contains('/') ? fs::path(name) : bp::environment::find_executable(name);
   int pid = 0;
   if (failure == 0)
     failure = ::posix_spawn(&pid,

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 // The result of a command.
 struct CommandResult {
   int status = 0;           // exit code, or 128 + the number of the terminating signal
-  std::string output;       // stdout and stderr, interleaved; truncated after 1 MiB
+  std::string output = {};  // stdout and stderr, interleaved; truncated after 1 MiB
   std::string errors = {};  // stderr, if `separate_stderr` is set
 
   bool ok() const { return status == 0; }

@@ -19,12 +19,12 @@ std::string redacted_word(const std::string& word) {
   const auto equals = word.find('=');
   if (equals != std::string::npos && names_secret(word.substr(0, equals)))
     return word.substr(0, equals + 1) + kRedacted;
-  const bool is_url = word.find("://") != std::string::npos;
+  const bool is_url = word.contains("://");
   return shell_word(is_url ? redacted_url(word) : word);
 }
 
 bool takes_secret(const std::string& word) {
-  return word.starts_with('-') && word.find('=') == std::string::npos && names_secret(word);
+  return word.starts_with('-') && !word.contains('=') && names_secret(word);
 }
 
 // The text around a config or client value in a message from nats-server.
@@ -50,7 +50,7 @@ constexpr QuotedValue kQuotedValues[] = {
 
 // Variable names such as NATS_PASSWORD are not redacted, because the operator needs to see them.
 bool is_variable_name(std::string_view word) {
-  return word.find('_') != std::string_view::npos &&
+  return word.contains('_') &&
          word.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == std::string_view::npos;
 }
 
@@ -90,8 +90,7 @@ std::string redact_urls_in(std::string_view line) {
 bool names_secret(std::string_view name) {
   constexpr std::array kParts = {"pass", "pwd", "token", "auth", "secret", "seed", "key", "jwt"};
   const auto lowered = lower(name);
-  return std::ranges::any_of(
-      kParts, [&](const char* part) { return lowered.find(part) != std::string::npos; });
+  return std::ranges::any_of(kParts, [&](const char* part) { return lowered.contains(part); });
 }
 
 std::string redacted_url(std::string_view url) {

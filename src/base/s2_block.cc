@@ -78,7 +78,7 @@ void put_copy(std::vector<char>& out, std::size_t distance, std::size_t length) 
 class HashTable {
  public:
   explicit HashTable(std::size_t bytes)  // NOLINT(cppcoreguidelines-pro-type-member-init)
-      : bits_(std::clamp(static_cast<int>(std::bit_width(bytes)), kMinTableBits, kMaxTableBits)) {
+      : bits_(std::clamp(std::bit_width(bytes), kMinTableBits, kMaxTableBits)) {
     std::fill_n(
         positions_.begin(), std::size_t{1} << static_cast<unsigned>(bits_), std::uint16_t{0});
   }

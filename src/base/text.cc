@@ -138,8 +138,7 @@ std::string url_encode(std::string_view text, std::string_view keep) {
   std::string result;
   for (const char c : text) {
     const bool plain = std::isalnum(static_cast<unsigned char>(c)) ||
-                       std::string_view("-._~").find(c) != std::string_view::npos ||
-                       keep.find(c) != std::string_view::npos;
+                       std::string_view("-._~").contains(c) || keep.contains(c);
     result += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return result;

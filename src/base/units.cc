@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <ctime>
 
 #include <fmt/format.h>
@@ -170,11 +169,10 @@ Result<WallTime> parse_time(std::string_view text) {
   }
 
   if (*rest == 'Z') return time;
-  int hours = 0;
-  int minutes = 0;
-  if ((*rest != '+' && *rest != '-') || std::sscanf(rest + 1, "%2d:%2d", &hours, &minutes) != 2)
+  std::tm zone{};
+  if ((*rest != '+' && *rest != '-') || strptime(rest + 1, "%H:%M", &zone) == nullptr)
     return invalid_value();
-  const auto offset = std::chrono::hours(hours) + std::chrono::minutes(minutes);
+  const auto offset = std::chrono::hours(zone.tm_hour) + std::chrono::minutes(zone.tm_min);
   return *rest == '+' ? time - offset : time + offset;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/values.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <cctype>
 #include <cmath>
@@ -24,7 +24,8 @@ Result<bool> read_boolean(std::string_view text) {
   constexpr std::array<std::string_view, 5> kTrue = {"true", "yes", "on", "y", "1"};
   constexpr std::array<std::string_view, 5> kFalse = {"false", "no", "off", "n", "0"};
   const auto word = lower(trim(text));
-  if (contains(kTrue, word) || contains(kFalse, word)) return contains(kTrue, word);
+  if (std::ranges::contains(kTrue, word) || std::ranges::contains(kFalse, word))
+    return std::ranges::contains(kTrue, word);
   return Error(ErrorCode::invalid,
                fmt::format("invalid boolean '{}'; expected true or false", text));
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/yaml.h"
 
-#include "base/contains.h"
 #include "base/limits.h"
 #include "base/printable.h"
 #include "base/text.h"
@@ -289,10 +288,11 @@ Yaml YamlMap::optional(const std::string& key) {
 
 void YamlMap::finish() {
   for (const auto& [name, field] : fields_) {
-    if (base::contains(known_, name) || (yaml_.path_.empty() && name.starts_with("x-"))) continue;
+    if (std::ranges::contains(known_, name) || (yaml_.path_.empty() && name.starts_with("x-")))
+      continue;
     const auto dot = name.find('.');
     const auto first = name.substr(0, dot);
-    if (dot != std::string::npos && base::contains(known_, first)) {
+    if (dot != std::string::npos && std::ranges::contains(known_, first)) {
       Yaml at = field;
       at.path_ = yaml_.path_;
       at.add_problem(fmt::format("unknown key '{}'", name),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/yaml_syntax.h"
 
-#include "base/contains.h"
 #include "base/limits.h"
 #include "base/printable.h"
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <optional>
@@ -33,7 +33,7 @@ std::optional<Mistake> find_pasted_character(std::string_view text) {
        {"\u200b", "a zero-width space (U+200B)"},
        {"\ufeff", "a byte order mark (U+FEFF)"}});
   for (const auto& [character, name] : kSpaces) {
-    if (text.find(character) != std::string_view::npos)
+    if (text.contains(character))
       return Mistake{fmt::format("this line contains {}", name),
                      "type it again, or quote the text"};
   }
@@ -49,7 +49,7 @@ std::optional<Mistake> find_mistake_in_line(std::string_view line) {
   if (content.empty() || content.starts_with('#')) return std::nullopt;
   if (content.starts_with("```"))
     return Mistake{"this line is a Markdown code fence", "remove the lines with ```"};
-  if (line.substr(0, line.find_first_not_of(" \t-")).find('\t') != std::string_view::npos)
+  if (line.substr(0, line.find_first_not_of(" \t-")).contains('\t'))
     return Mistake{"this line is indented with a tab", "indent with spaces"};
   return find_pasted_character(line);
 }
@@ -196,7 +196,7 @@ class Survey : public YAML::EventHandler {
         "str", "int", "float", "bool", "seq", "map", "merge"};
     if (rules_ == YamlRules::foreign || tag == "?") return;
     const bool is_standard = tag.starts_with(kStandard);
-    if (is_standard && contains(kHarmless, tag.substr(kStandard.size()))) return;
+    if (is_standard && std::ranges::contains(kHarmless, tag.substr(kStandard.size()))) return;
     auto written = text_at(mark);
     if (written.starts_with('&'))
       written = trim(written.substr(std::min(written.size(), written.find_first_of(" \t\n"))));

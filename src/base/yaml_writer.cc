@@ -16,12 +16,12 @@ namespace {
 bool needs_quotes(const std::string& text) {
   constexpr std::string_view kIndicators = "-?:,[]{}#&*!|>'\"%@` ";
   if (text.empty() || text.back() == ' ' || text.back() == ':') return true;
-  if (text.front() != '-' && kIndicators.find(text.front()) != std::string_view::npos) return true;
+  if (text.front() != '-' && kIndicators.contains(text.front())) return true;
   if (text == "-" || text.starts_with("- ") || text.starts_with("---")) return true;
   if (text.find_first_of(",[]{}\"\\\n\t") != std::string::npos) return true;
   // Unquoted, some other characters would count as typing mistakes (yaml_syntax.h).
   if (std::ranges::any_of(text, [](unsigned char c) { return c < 0x20 || c >= 0x7f; })) return true;
-  if (text.find(": ") != std::string::npos || text.find(" #") != std::string::npos) return true;
+  if (text.contains(": ") || text.contains(" #")) return true;
   if (parse_float(text) || parse_int(text) || text.starts_with("0x")) return true;
   for (const char* word : {"true", "false", "yes", "no", "on", "off", "null", "~"}) {
     if (equals_ignoring_case(text, word)) return true;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "canary/analysis.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "canary/locked_out.h"
@@ -334,7 +333,7 @@ void Analysis::add_connections(const clients::Connections& all) {
     for (auto& [canary, rejected] : auth_rejections_) {
       rejected.works_on_old_server |=
           is_old && !client.name.empty() && client.start >= changed_at_.at(canary) &&
-          base::contains(rejected.instances, cluster::instance_name(client));
+          std::ranges::contains(rejected.instances, cluster::instance_name(client));
     }
   }
   std::erase_if(untested_clients_,

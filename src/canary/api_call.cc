@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "canary/api_call.h"
 
-#include "base/contains.h"
 #include "base/json.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "cluster/client_library.h"
 #include "nats/api_subject.h"
 
+#include <algorithm>
 #include <array>
 
 namespace canary {
@@ -53,17 +53,16 @@ std::optional<ApiCall> parse_api_advisory(const std::string& account, std::strin
       .time = *time};
 
   const auto& text = json["response"].text();
-  if (text.find(R"("err_code")") == std::string::npos)
-    return call;  // a successful response can be large
+  if (!text.contains(R"("err_code")")) return call;  // a successful response can be large
   const auto response = base::Json::parse(text);
   if (!response) return std::nullopt;
   const auto& error = (*response)["error"];
   call.error_code = static_cast<int>(error["err_code"].integer());
   call.error = sanitized(error["description"].text());
-  call.is_conflict = base::contains(kConflicts, call.error_code);
+  call.is_conflict = std::ranges::contains(kConflicts, call.error_code);
   if (call.is_conflict) return call;
   if (error["code"].integer() == kNotFoundStatus ||
-      base::contains(kOrdinaryErrors, call.error_code))
+      std::ranges::contains(kOrdinaryErrors, call.error_code))
     return std::nullopt;
   return call;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "canary/observer.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -206,8 +205,8 @@ std::vector<std::string> Observer::summarize(const std::vector<std::string>& ris
   constexpr std::size_t kMaxNamedStreams = 5;
   std::vector<std::string> lines;
   for (const auto& error : analysis.new_errors()) {
-    if (!base::contains(risks, findings::entry_for(error)) &&
-        !base::contains(risks, findings::entry_for(as_inconclusive(error))))
+    if (!std::ranges::contains(risks, findings::entry_for(error)) &&
+        !std::ranges::contains(risks, findings::entry_for(as_inconclusive(error))))
       lines.push_back("New error in " + error.subject + ": " + error.what);
   }
   if (!is_complete || !analysis.has_canary()) return lines;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "checks/cluster_checks.h"
 #include "checks/jetstream_checks.h"
 #include "cluster/io/leaders.h"
@@ -47,7 +46,7 @@ findings::Findings check_assignments(const Input& input) {
     if (suspects.empty()) continue;
     // An application may have created them since the snapshot.
     for (const auto& path : find_orphans(input, input.poller->fetch(), node)) {
-      if (!base::contains(suspects, path)) continue;
+      if (!std::ranges::contains(suspects, path)) continue;
       found.push_back(cluster::kStreamUnhealthy.at(
           path,
           "The meta group has assigned it, but no server runs it, so natsctl cannot protect it.",

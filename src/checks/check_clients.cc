@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/clock.h"
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "checks/cluster_checks.h"
 #include "checks/stream_plan.h"
@@ -66,7 +65,7 @@ void check_single_url_clients(findings::Findings& found,
   std::vector<nats::ConnInfo> ignoring;
   for (const auto& [node, connections] : clients) {
     if (platform::traits_of(plan.find(node)->executor).is_behind_service) continue;
-    if (base::contains(not_advertising, node)) {
+    if (std::ranges::contains(not_advertising, node)) {
       if (connections.empty()) continue;
       found.push_back(kSingleUrlClients.at(
           node,

@@ -255,7 +255,7 @@ void add_health_problem(findings::Findings& found,
   const auto orphans = cluster::find_orphaned_consumers(now, sample);
   if (assets.empty()) found.push_back(report_diagnosis(input, cluster::diagnose(now, result.node)));
   for (const auto& asset : assets) {
-    if (asset.find('/') == std::string::npos) {
+    if (!asset.contains('/')) {
       found.push_back(gates::kAccountUnhealthy.at(
           asset,
           "The servers cannot load the account " + gates::name_of_account(asset, now) + ".",

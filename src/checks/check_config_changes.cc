@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -487,8 +486,9 @@ std::vector<std::string> next_routes(const Input& input, const std::string& node
 bool will_dial(const Input& input, const std::string& node, const plan::Node& peer) {
   return std::ranges::any_of(next_routes(input, node), [&](const std::string& url) {
     const auto is_its_url = [&](const plan::Node& member) { return leads_to(url, member); };
-    return is_its_url(peer) || (!base::contains(input.now.find(node)->varz->cluster.urls, url) &&
-                                std::ranges::none_of(input.plan.nodes, is_its_url));
+    return is_its_url(peer) ||
+           (!std::ranges::contains(input.now.find(node)->varz->cluster.urls, url) &&
+            std::ranges::none_of(input.plan.nodes, is_its_url));
   });
 }
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/text.h"
@@ -9,6 +8,7 @@
 #include "platform/platform.h"
 #include "rules/changes.h"
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
@@ -80,7 +80,7 @@ std::map<std::string, std::vector<std::string>> invalid_requests_in(const std::s
             "{} ({})", line.substr(separator + 3, end - separator - 3), line.substr(end + 3)),
         kMaxBytes);
     auto& known = requests[line.substr(account, separator - account)];
-    if (!base::contains(known, request)) known.push_back(request);
+    if (!std::ranges::contains(known, request)) known.push_back(request);
   }
   return requests;
 }
@@ -102,7 +102,7 @@ findings::Findings check_log(const RunningNode& running) {
             base::first_few(requests, kMaxRequests) + ".",
         "Update the client library, or set jetstream { strict: false } first."));
   }
-  if (!found.empty() || log.find(kStartLine) != std::string::npos) return found;
+  if (!found.empty() || log.contains(kStartLine)) return found;
   return {kStrictApi.at(
       running.node.name,
       logs_requests ? "2.12 rejects what 2.11 logs as \"Invalid JetStream request\"."

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "checks/host_checks.h"
 #include "checks/port_in_use.h"
 #include "config/server_config.h"
 #include "config/server_settings.h"
 #include "platform/platform.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -28,7 +29,8 @@ findings::Findings check_addresses_of(const plan::Node& node,
   findings::Findings found;
   const auto& listens = facts.running->listens;
   const auto port = config.address(config::Listener::clients).port;
-  if (config.advertised(config::Listener::clients) && port > 0 && !base::contains(listens, port)) {
+  if (config.advertised(config::Listener::clients) && port > 0 &&
+      !std::ranges::contains(listens, port)) {
     found.push_back(kClientPortChanges.at(
         node.name,
         fmt::format("The config changes the client port from {} to {}.", node.client.port, port),
@@ -41,7 +43,8 @@ findings::Findings check_addresses_of(const plan::Node& node,
     const auto address = plan::parse_address(text);
     const auto before = running.find(key);
     if (!is_listener || !address || (before != running.end() && before->second == text)) continue;
-    if (base::contains(listens, address->port) || !is_in_use(*address, node, facts)) continue;
+    if (std::ranges::contains(listens, address->port) || !is_in_use(*address, node, facts))
+      continue;
     found.push_back(kPortInUse.at(
         node.name,
         fmt::format("The config sets {} to {}, which another process is listening on.", key, text),

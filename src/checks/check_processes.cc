@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/yaml_writer.h"
 #include "checks/cluster_checks.h"
 #include "checks/for_each_host.h"
@@ -14,6 +13,7 @@
 #include "platform/audit.h"
 #include "platform/platform.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include <fmt/core.h>
@@ -60,9 +60,9 @@ void check_listeners(findings::Findings& found,
   }
 
   const auto& server = *facts.running;
-  if (!base::contains(server.listens, node.client.port))
+  if (!std::ranges::contains(server.listens, node.client.port))
     found.push_back(not_accepting_clients(node));
-  if (node.monitor && !base::contains(server.listens, node.monitor.port)) {
+  if (node.monitor && !std::ranges::contains(server.listens, node.monitor.port)) {
     found.push_back(kWrongServer.at(
         node.name,
         fmt::format("{} is not listening on {}.", describe_process(server), node.monitor.text()),
@@ -152,7 +152,7 @@ findings::Findings check_command(const plan::Node& node,
 // Diagnoses a process that listens on the client port while the monitoring endpoint is down.
 findings::Findings check_silent_process(const plan::Node& node,
                                         const platform::RunningServer& process) {
-  if (!base::contains(process.listens, node.monitor.port)) {
+  if (!std::ranges::contains(process.listens, node.monitor.port)) {
     return {kWrongServer.at(
         node.name,
         fmt::format("{} is listening on {}, but the monitoring endpoint is not responding.",

@@ -280,7 +280,7 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
     const auto server = entry.substr(entry.rfind('=') + 1);
     const auto contradicts = [&](const auto& group) {
       const auto path = group.second.path();
-      const bool is_for_all = entry.find('=') == std::string::npos;
+      const bool is_for_all = !entry.contains('=');
       return group.second.consumer.empty() &&
              (is_for_all ? !options.names_stream(path) : one.names_stream(path)) &&
              options.good_server(path) != server;

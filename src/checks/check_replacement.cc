@@ -2,7 +2,6 @@
 
 // Checks for known problems with replacing a server. Sources: nats-server issues 3665, 4271, 7481
 // and 8432, and ADR-62; seen with 2.10.27, 2.12.15 and 2.15.1.
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/host_checks.h"
@@ -129,7 +128,7 @@ class ReplacementCheck {
 
   void check_other_peers() {
     for (const auto& gone : cluster::peers_outside_of(input_.now)) {
-      if (!gone.is_named(names_.leaving) && !base::contains(all_, gone.label()) &&
+      if (!gone.is_named(names_.leaving) && !std::ranges::contains(all_, gone.label()) &&
           !input_.plan.is_member(gone.label()))
         refuse(gone.label(),
                "This meta group peer is not running.",
@@ -169,7 +168,7 @@ class ReplacementCheck {
     removal_ = *removal;
 
     if (removal_ && !std::ranges::all_of(removal_->along, [&](const auto& pod) {
-          return base::contains(all_, pod);
+          return std::ranges::contains(all_, pod);
         }))
       return refuse(
           node_->name,

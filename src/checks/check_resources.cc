@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "checks/config_checks.h"
 #include "checks/jetstream_checks.h"
 #include "checks/resource_limits.h"
@@ -18,7 +17,7 @@ std::uint64_t bytes_to_stage(const RunningNode& running) {
   const auto& release = running.input.plan.release_of(running.node);
   std::error_code failure;
   const auto size = plan::fs::file_size(release.binary, failure);
-  return failure || base::contains(running.host.releases, release.version) ? 0 : 2 * size;
+  return failure || std::ranges::contains(running.host.releases, release.version) ? 0 : 2 * size;
 }
 
 }  // namespace

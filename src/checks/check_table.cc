@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/check_table.h"
 
-#include "base/contains.h"
 #include "base/workers.h"
 #include "checks/cluster_checks.h"
 #include "checks/config_checks.h"
@@ -235,7 +234,7 @@ findings::Findings check_before_run(const plan::Plan& plan,
   // and have no streams.
   auto checked = plan;
   std::erase_if(checked.excluded_nodes, [&](const plan::Node& node) {
-    return base::contains(playbook::replacement_of(steps).ahead, node.name) &&
+    return std::ranges::contains(playbook::replacement_of(steps).ahead, node.name) &&
            cluster::has_left_meta_group(now, node.name);
   });
   auto nodes = all_members(checked);
@@ -243,7 +242,7 @@ findings::Findings check_before_run(const plan::Plan& plan,
   // template instead.
   std::erase_if(nodes, [&](const plan::Node* node) {
     if (phase != CheckPhase::before_recovery_restart) return false;
-    if (!base::contains(playbook::members_of(steps), node->name)) return true;
+    if (!std::ranges::contains(playbook::members_of(steps), node->name)) return true;
     const auto facts = live.executors.at(node->name)->facts();
     return facts && facts->is_outdated && !facts->is_ready;
   });

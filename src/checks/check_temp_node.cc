@@ -74,7 +74,7 @@ findings::Findings check_temp_certificates(const Input& input, const std::string
   const auto model = input.configs.find(temp.copy_from);
   if (model == input.configs.end() || !model->second) return {};
   for (const auto& file : model->second->tls_files()) {
-    if (temp_config.find(file) == std::string::npos) continue;
+    if (!temp_config.contains(file)) continue;
     const auto text = input.executors.at(temp.node.name)->read_file(file);
     if (!text && text.error().code == base::ErrorCode::inconclusive)
       return {platform::kTempNodeNotCreated.at(temp.node.name, text.error().what + ".")};

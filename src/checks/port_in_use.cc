@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/port_in_use.h"
 
-#include "base/contains.h"
 #include "net/listeners.h"
 #include "platform/platform.h"
 
@@ -19,7 +18,7 @@ const findings::Kind kPortInUse(
 bool is_in_use(const plan::Address& address, const plan::Node& node, const platform::Facts& facts) {
   // For a remote host, only the busy ports are known, not their addresses.
   if (platform::traits_of(node.executor).is_behind_ssh)
-    return base::contains(facts.busy_ports, address.port);
+    return std::ranges::contains(facts.busy_ports, address.port);
   const bool is_any_host =
       address.host == "0.0.0.0" || address.host == "::" || address.host == "localhost";
   return std::ranges::any_of(net::all_listeners(), [&](const net::Listener& listener) {

@@ -37,7 +37,7 @@ bool exited_before_opening_store(const std::string& last_output, std::uint64_t p
   if (begin != std::string::npos && line == std::string::npos) return false;
   const auto own =
       base::trim(std::string_view(last_output).substr(line == std::string::npos ? 0 : line));
-  const auto has = [&](std::string_view word) { return own.find(word) != std::string_view::npos; };
+  const auto has = [&](std::string_view word) { return own.contains(word); };
   return !own.empty() && !has("JetStream") && !has("panic") && !has("goroutine") &&
          !has("fatal error");
 }

@@ -2,7 +2,6 @@
 #include "cli/command_line.h"
 
 #include "base/build_info.h"
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -202,7 +201,7 @@ std::string make_absolute_if_path(const CLI::App& command,
   constexpr std::array<std::string_view, 3> kPathTypes = {"FILE", "DIR", "PATH"};
   const auto* cluster = command.get_option_no_throw("CLUSTER");
   const bool is_path = option != nullptr
-                           ? base::contains(kPathTypes, option->get_type_name())
+                           ? std::ranges::contains(kPathTypes, option->get_type_name())
                            : cluster != nullptr && cluster->results() == std::vector{path} &&
                                  commands::PlanSource{.locations = {path}}.is_file();
   return is_path && !value.empty() ? run::fs::absolute(path).string() : value;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/values.h"
 #include "cli/command.h"
 #include "cli/option_values.h"
 #include "commands/window.h"
 #include "plan/values.h"
+
+#include <algorithm>
 
 #include <CLI/CLI.hpp>
 
@@ -41,7 +42,7 @@ base::Result<std::string> read_socket_path(const std::string& text) {
 
 // Rejects a URL, because arguments are written to the journal (I21).
 base::Result<std::string> read_notify_file(const std::string& text) {
-  if (text.find("://") == std::string::npos) return read_local_path(text);
+  if (!text.contains("://")) return read_local_path(text);
   return base::Error(base::ErrorCode::invalid,
                      "the URL is a secret; put it in a file or in NATSCTL_NOTIFY");
 }
@@ -99,7 +100,7 @@ const std::vector<Command>& command_table() {
 
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values) {
   return [values = std::move(values)](const std::string& word) -> std::string {
-    if (base::contains(values, word)) return {};
+    if (std::ranges::contains(values, word)) return {};
     return "invalid value '" + word + "'; expected one of " + base::join(values, ", ");
   };
 }

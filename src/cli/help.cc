@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/help.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cli/command.h"
 #include "cli/usage_guide.h"
@@ -98,7 +97,7 @@ std::string group_sections(const CLI::App& app, const Options& omitted) {
   for (const auto& group : app.get_groups()) {
     auto options = listed_options(app);
     std::erase_if(options, [&](const CLI::Option* option) {
-      return option->get_group() != group || base::contains(omitted, option);
+      return option->get_group() != group || std::ranges::contains(omitted, option);
     });
     text += option_section(group, options);
   }
@@ -169,7 +168,7 @@ std::string term_of(const CLI::Option& option) {
 std::string description_of(const CLI::Option& option) {
   const auto& text = option.get_description();
   const auto& variable = option.get_envname();
-  if (variable.empty() || text.find("$" + variable) != std::string::npos) return text;
+  if (variable.empty() || text.contains("$" + variable)) return text;
   return text + "; default $" + variable;
 }
 

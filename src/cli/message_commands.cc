@@ -55,9 +55,8 @@ net::ClientOptions connect_options(const Globals& globals, const TrafficOptions&
   }
   if (servers.empty()) servers = {"nats://127.0.0.1:4222"};
   for (const auto& server : servers) {
-    settings.servers.push_back(server.find("://") == std::string::npos
-                                   ? "nats://" + server
-                                   : plan::with_lowercase_scheme(server));
+    settings.servers.push_back(!server.contains("://") ? "nats://" + server
+                                                       : plan::with_lowercase_scheme(server));
   }
   settings.auth = globals.auth;
   if (const auto timeout = base::parse_duration(options.timeout)) settings.timeout = *timeout;

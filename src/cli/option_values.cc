@@ -38,7 +38,7 @@ const CLI::Option* find_list_option(const CLI::App& app, const std::string& name
 bool continues_list(const CLI::Option& option, const std::string& list, const std::string& word) {
   if (word.starts_with(',')) return true;
   if (!list.ends_with(',') || word.starts_with('-')) return false;
-  const bool is_url = word.find("://") != std::string::npos;
+  const bool is_url = word.contains("://");
   if (option.get_type_name() == "URL") return is_url;
   std::error_code failure;
   return !is_url && !std::filesystem::is_regular_file(word, failure) && !base::is_pipe(word);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/optional_cluster.h"
 
-#include "base/contains.h"
+#include <algorithm>
 
 namespace cli {
 
@@ -10,8 +10,8 @@ bool names_cluster(const Globals& globals, const commands::PlanSource& source) {
   const auto& kubernetes = source.search.kubernetes;
   return !source.locations.empty() || !platform::is_empty(source.search) ||
          !kubernetes.context.empty() || !kubernetes.name_space.empty() ||
-         !kubernetes.kubeconfig.empty() || base::contains(globals.arguments, "--context") ||
-         base::contains(globals.arguments, "--system-context");
+         !kubernetes.kubeconfig.empty() || std::ranges::contains(globals.arguments, "--context") ||
+         std::ranges::contains(globals.arguments, "--system-context");
 }
 
 }  // namespace cli

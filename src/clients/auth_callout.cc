@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/auth_callout.h"
 
-#include "base/contains.h"
 #include "base/workers.h"
 #include "nats/protocol.h"
 
@@ -50,7 +49,7 @@ base::Result<InstancesOnServer> find_instances(const cluster::Poller& poller,
     for (const auto& leaf : leafz["leafs"].items()) {
       // A monitored server reports its instances itself, and a hub is not this cluster's client.
       if (leaf["is_spoke"].boolean() || is_monitored(leaf["name"].text(), now)) continue;
-      if (base::contains(leaf["subscriptions_list"].texts(), kAuthCalloutSubject))
+      if (std::ranges::contains(leaf["subscriptions_list"].texts(), kAuthCalloutSubject))
         found[account_in(leaf)] = leaf["id"].unsigned_integer();
     }
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/expected_clients.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "clients/applications.h"
 #include "clients/auth_callout.h"
@@ -61,7 +60,7 @@ bool are_leaf_nodes(const std::string& name) {
 }
 
 bool is_unnamed(const std::string& name) {
-  return name.find(kUnnamedPrefix) != std::string::npos;
+  return name.contains(kUnnamedPrefix);
 }
 
 }  // namespace
@@ -126,7 +125,7 @@ void ExpectedClients::Group::note_topics(const nats::ConnInfo& client) {
   for (const auto& subject : client.subscriptions_list) {
     if (topics.size() < kMaxTopics) topics.insert(subject.substr(0, subject.find('.')));
   }
-  is_auth_callout |= base::contains(client.subscriptions_list, kAuthCalloutSubject);
+  is_auth_callout |= std::ranges::contains(client.subscriptions_list, kAuthCalloutSubject);
   // Every requester has an inbox, so keep that topic only if the application has no others.
   if (topics.size() > 1) topics.erase("_INBOX");
 }

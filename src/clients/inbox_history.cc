@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/inbox_history.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
 
@@ -192,7 +191,7 @@ InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
     const auto last = inbox->counts.back().snapshot;
     return last < first_ || times_[last - first_].second < lost.since - kTimeOfSharing ||
            std::ranges::any_of(
-               taken, [&](const Inboxes& some) { return base::contains(some, inbox); });
+               taken, [&](const Inboxes& some) { return std::ranges::contains(some, inbox); });
   });
   return inboxes.size() > 1 && fits(inboxes, lost.deliveries) ? inboxes : Inboxes();
 }

@@ -13,8 +13,7 @@ namespace {
 bool fits_into_path(const std::string& name) {
   const auto is_control = [](unsigned char character) { return character < ' '; };
   return !name.empty() && name.find_first_of("/*,>'\"") == std::string::npos &&
-         name.find(": ") == std::string::npos && std::ranges::none_of(name, is_control) &&
-         !is_account_key(name);
+         !name.contains(": ") && std::ranges::none_of(name, is_control) && !is_account_key(name);
 }
 
 }  // namespace

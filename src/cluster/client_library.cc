@@ -41,7 +41,7 @@ bool follows_gossip(const nats::ConnInfo& client) {
                                                                "python3",
                                                                "ruby",
                                                                "rust"});
-  return client.type != "mqtt" && std::ranges::find(kLibraries, client.lang) != kLibraries.end();
+  return client.type != "mqtt" && std::ranges::contains(kLibraries, client.lang);
 }
 
 bool pulls_after_reconnect(const nats::ConnInfo& client) {

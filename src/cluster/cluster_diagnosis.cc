@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/cluster_diagnosis.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/healthz_assets.h"
@@ -306,7 +305,7 @@ bool lacks_leader(const RaftGroupView& consumer, const Snapshot& now) {
     const auto& health = now.nodes.at(replica.node).healthz;
     return replica.reported_leader().empty() ||
            (health && health->error.ends_with(kNoRaftNode) &&
-            base::contains(find_unhealthy_assets(*health), consumer.path()));
+            std::ranges::contains(find_unhealthy_assets(*health), consumer.path()));
   });
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/diagnosis.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
@@ -51,7 +50,7 @@ static_assert(kHealthNames.size() == static_cast<std::size_t>(Health::healthy) +
 constexpr auto kTimeToConnect = std::chrono::seconds(3);
 
 bool reports(const Sample& sample, std::string_view error) {
-  return sample.healthz && sample.healthz->error.find(error) != std::string::npos;
+  return sample.healthz && sample.healthz->error.contains(error);
 }
 
 // Returns whether other servers show that the silence is not only between natsctl and this one. They
@@ -346,7 +345,7 @@ std::vector<Diagnosis> merge_unobserved(std::vector<Diagnosis> diagnoses) {
 std::vector<RemedyCommand> commands_of(const std::vector<Diagnosis>& diagnoses) {
   std::vector<RemedyCommand> commands;
   for (const auto& diagnosis : diagnoses) {
-    if (diagnosis.command && !base::contains(commands, *diagnosis.command))
+    if (diagnosis.command && !std::ranges::contains(commands, *diagnosis.command))
       commands.push_back(*diagnosis.command);
   }
   return commands;
@@ -413,9 +412,7 @@ std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>&
 }
 
 HealthzCause cause_of(const nats::Healthz& health) {
-  const auto says = [&](std::string_view text) {
-    return health.error.find(text) != std::string::npos;
-  };
+  const auto says = [&](std::string_view text) { return health.error.contains(text); };
   if (says("ready for connections")) return HealthzCause::not_ready;
   if (says("JetStream not enabled")) return HealthzCause::jetstream_disabled;
   if (says("is not current")) return HealthzCause::not_current;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/placement.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "rules/changes.h"
 #include "rules/scaling.h"
@@ -59,9 +58,9 @@ std::uint64_t total_reserved_bytes(const nats::Jsz& jsz, const std::string& stor
 
 bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
   const auto& tags = sample.varz->tags;
-  return !base::contains(tags, kTagWithoutStreams) &&
+  return !std::ranges::contains(tags, kTagWithoutStreams) &&
          std::ranges::all_of(stream.placement["tags"].texts(), [&](const std::string& tag) {
-           return base::contains(tags, base::lower(tag));
+           return std::ranges::contains(tags, base::lower(tag));
          });
 }
 

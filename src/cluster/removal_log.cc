@@ -41,8 +41,7 @@ std::string describe_filters(const Json& config) {
 bool may_remove_data(std::string_view advisory) {
   constexpr std::array kVerbs = {
       ".DELETE.", ".PURGE.", ".UPDATE.", ".CREATE.", ".RESET.", ".RESTORE."};
-  return std::ranges::any_of(
-      kVerbs, [&](const char* verb) { return advisory.find(verb) != std::string_view::npos; });
+  return std::ranges::any_of(kVerbs, [&](const char* verb) { return advisory.contains(verb); });
 }
 
 }  // namespace

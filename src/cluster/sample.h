@@ -72,33 +72,33 @@ struct RouteSample {
 
 struct Sample {
   std::string node;
-  base::Time taken;   // when /varz, the first request of a poll, responded or failed
-  std::string error;  // why data is missing, e.g. the obstacle to access; otherwise empty
+  base::Time taken = {};   // when /varz, the first request of a poll, responded or failed
+  std::string error = {};  // why data is missing, e.g. the obstacle to access; otherwise empty
   Contact contact = Contact::silent;
-  std::optional<nats::Varz> varz;
-  std::optional<Clients> clients;
-  std::optional<nats::RoutePeers> routez;
-  std::optional<AuthResults> auth_results;
-  std::optional<nats::Healthz> healthz;
-  std::optional<nats::Gatewayz> gatewayz;  // only for nodes with gateways
-  std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections
+  std::optional<nats::Varz> varz = {};
+  std::optional<Clients> clients = {};
+  std::optional<nats::RoutePeers> routez = {};
+  std::optional<AuthResults> auth_results = {};
+  std::optional<nats::Healthz> healthz = {};
+  std::optional<nats::Gatewayz> gatewayz = {};  // only for nodes with gateways
+  std::optional<nats::Leafz> leafz = {};  // only for nodes that accept or create leaf connections
 
   // The latest complete /jsz response from this process; null without JetStream. It may come from
   // an earlier poll, because large responses are refreshed only every `jetstream_interval`.
-  std::shared_ptr<const JetStreamSample> jetstream;
-  std::shared_ptr<const JetStreamSample> jetstream_before;  // the previous response
+  std::shared_ptr<const JetStreamSample> jetstream = {};
+  std::shared_ptr<const JetStreamSample> jetstream_before = {};  // the previous response
   // Older /jsz responses, newest first, spaced further apart as they age. They are kept because
   // servers are polled at different rates, so one server's state must be compared with earlier
   // states of the others.
-  std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
+  std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier = {};
   base::nanoseconds jetstream_interval{};
   // The first /jsz response after this server process became healthy. It shows what data the server
   // recovered at startup.
-  std::shared_ptr<const JetStreamSample> jetstream_first;
+  std::shared_ptr<const JetStreamSample> jetstream_first = {};
 
-  std::optional<EarlierSample> previous_poll;  // at most a few seconds old
+  std::optional<EarlierSample> previous_poll = {};  // at most a few seconds old
   // The routes of this process a few seconds ago, or at its first poll if that is more recent.
-  std::shared_ptr<const RouteSample> earlier_routes;
+  std::shared_ptr<const RouteSample> earlier_routes = {};
   base::nanoseconds without_meta_leader{};  // for how long natsctl has seen it report none
 
   bool is_port_closed() const { return contact == Contact::port_closed; }

@@ -78,8 +78,8 @@ void SampleHistory::prune(base::Time now) {
   std::vector<std::shared_ptr<const JetStreamSample>> kept;
   for (auto at = earlier_.rbegin(); at != earlier_.rend(); ++at) {
     const auto age = std::chrono::duration_cast<base::milliseconds>(now - (*at)->taken);
-    const auto age_class = static_cast<int>(
-        std::bit_width(static_cast<std::uint64_t>(std::max<std::int64_t>(age.count(), 0))));
+    const auto age_class =
+        std::bit_width(static_cast<std::uint64_t>(std::max<std::int64_t>(age.count(), 0)));
     if (now - (*at)->taken > kHistoryWindow || age_class == older_class) continue;
     older_class = age_class;
     kept.insert(kept.begin(), *at);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/snapshot_summary.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
@@ -265,7 +264,7 @@ std::string describe_clients(const Sample& sample) {
   std::vector<std::string> names;
   for (const auto& client : sample.clients->first) {
     const auto name = client.name.empty() ? client.ip : client.name;
-    if (!base::contains(names, name)) names.push_back(name);
+    if (!std::ranges::contains(names, name)) names.push_back(name);
   }
   constexpr std::size_t kMaxNames = 3;
   return names.empty() ? text : text + " from " + base::first_few(names, kMaxNames);

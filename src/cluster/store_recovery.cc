@@ -38,8 +38,8 @@ std::size_t count_file_streams_on(const std::string& node, const Snapshot& now) 
 bool is_recovering_store(const Sample& sample) {
   if (!has_jetstream(sample) || !sample.healthz) return false;
   const auto& error = sample.healthz->error;
-  return error.find("ready for connections") != std::string::npos &&
-         error.find(is_clustered(sample) ? "route" : "server") != std::string::npos &&
+  return error.contains("ready for connections") &&
+         error.contains(is_clustered(sample) ? "route" : "server") &&
          sample.varz->routes.value_or(0) == 0 && sample.varz->total_connections.value_or(0) == 0;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/temp_node_access.h"
 
-#include "base/contains.h"
+#include <algorithm>
 
 namespace cluster {
 
@@ -12,12 +12,12 @@ std::string access_user_of(const std::string& account) {
 bool is_access_only(const Sample& sample) {
   if (!sample.varz) return false;
   const auto& tags = sample.varz->tags;
-  return base::contains(tags, kAccessOnlyTag);
+  return std::ranges::contains(tags, kAccessOnlyTag);
 }
 
 bool gives_access(const Sample& sample) {
   return is_access_only(sample) ||
-         (sample.varz && base::contains(sample.varz->tags, kGivesAccessTag));
+         (sample.varz && std::ranges::contains(sample.varz->tags, kGivesAccessTag));
 }
 
 plan::fs::path access_certificate_file(const plan::TempNode& temp) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/acceptance.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "commands/advisory_text.h"
@@ -94,7 +93,7 @@ bool has_known_ids(const findings::Acceptances& accepted, const std::string& ori
   bool are_known = true;
   for (const auto& entry : accepted.entries) {
     const auto id = findings::id_of(entry);
-    if (base::contains(ids, id)) continue;
+    if (std::ranges::contains(ids, id)) continue;
     output::print_error(origin + ": " + unknown_id_error(id));
     are_known = false;
   }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/cluster_summary.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/cluster_diagnosis.h"
 #include "commands/unfinished_run.h"
 #include "rules/advisories.h"
 #include "rules/catalog.h"
 #include "run/recovery_options.h"
+
+#include <algorithm>
 
 namespace commands {
 
@@ -64,7 +65,7 @@ base::Json cluster_summary_json(const Session& session,
   for (const auto& version : running) {
     versions.push_back(version.text());
     for (const auto* advisory : rules::advisories_of(rules::catalog(), version)) {
-      if (!base::contains(open, advisory->id)) open.push_back(advisory->id);
+      if (!std::ranges::contains(open, advisory->id)) open.push_back(advisory->id);
     }
   }
   auto json = base::Json::object({{"cluster", base::join({clusters.begin(), clusters.end()}, ", ")},

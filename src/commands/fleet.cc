@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/fleet.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/process.h"
@@ -104,7 +103,8 @@ std::string run_cell(const ClusterReport& report) {
 std::string verdict_cell(const ClusterReport& report) {
   std::vector<std::string> ids;
   for (const auto* finding : blocking_findings_in(report)) {
-    if (!base::contains(ids, (*finding)["id"].text())) ids.push_back((*finding)["id"].text());
+    if (!std::ranges::contains(ids, (*finding)["id"].text()))
+      ids.push_back((*finding)["id"].text());
   }
   if (!ids.empty()) return base::first_few(ids, kMaxItemsInCell);
   if (report.exit_code != run::kSuccess) return "failed";

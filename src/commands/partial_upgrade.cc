@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/partial_upgrade.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "output/overview.h"
@@ -61,7 +60,7 @@ base::Result<void> select_members(plan::Plan& plan, const std::vector<std::strin
               clusters.size() > 1 ? ", and the clusters are " + base::join(clusters, ", ") : ""));
     }
     for (const auto* node : nodes) {
-      if (!base::contains(plan.only, node->name)) plan.only.push_back(node->name);
+      if (!std::ranges::contains(plan.only, node->name)) plan.only.push_back(node->name);
     }
   }
   return {};
@@ -82,7 +81,8 @@ std::vector<std::string> servers_left_behind(const Review& review) {
 std::string describe_servers_left_behind(const Review& review) {
   const auto names = servers_left_behind(review);
   auto left = review.plan;
-  std::erase_if(left.nodes, [&](const auto& node) { return !base::contains(names, node.name); });
+  std::erase_if(left.nodes,
+                [&](const auto& node) { return !std::ranges::contains(names, node.name); });
   const auto versions = output::other_releases(left, review.now);
   return fmt::format("{} {} on {}",
                      base::first_few(names, kMaxServersLeftBehind),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/plan_source.h"
 
-#include "base/contains.h"
 #include "base/printable.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -378,8 +377,8 @@ bool PlanSource::is_file() const {
   const auto& word = locations.front();
   std::error_code failure;
   if (fs::exists(word, failure) || is_pipe()) return true;
-  if (word.find(':') != std::string::npos) return false;
-  return word.find('/') != std::string::npos || word.ends_with(".yaml") || word.ends_with(".yml");
+  if (word.contains(':')) return false;
+  return word.contains('/') || word.ends_with(".yaml") || word.ends_with(".yml");
 }
 
 namespace {

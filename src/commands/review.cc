@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/review.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
@@ -214,7 +213,7 @@ ReleasePath choose_release_path(const Session& session,
 void add_findings_of_path(Review& review) {
   auto& found = review.findings;
   for (const auto& finding : review.path.findings) {
-    if (!base::contains(found, finding)) found.push_back(finding);
+    if (!std::ranges::contains(found, finding)) found.push_back(finding);
   }
   if (findings::with_id(found, release::kReleaseUnavailable.id).empty()) return;
   std::erase_if(found, [](const auto& finding) {
@@ -339,10 +338,11 @@ void omit_temp_node_that_cannot_run(Review& review,
   auto without = review;
   without.plan.temp_node->use = plan::TempNode::Use::never;
   check_steps(without, session, playbook, view);
-  std::erase_if(errors, [&](const auto& error) { return base::contains(without.findings, error); });
+  std::erase_if(errors,
+                [&](const auto& error) { return std::ranges::contains(without.findings, error); });
   const bool has_new_error = std::ranges::any_of(without.findings, [&](const auto& finding) {
     return finding.severity == findings::Severity::error &&
-           !base::contains(review.findings, finding);
+           !std::ranges::contains(review.findings, finding);
   });
   if (errors.empty() || has_new_error) return;
 

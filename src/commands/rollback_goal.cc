@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/rollback_goal.h"
 
-#include "base/contains.h"
 #include "nats/version.h"
 #include "output/history_text.h"
 #include "playbook/playbook.h"
@@ -52,7 +51,7 @@ base::Result<RollbackGoal> goal_before_upgrade(const run::HistoryEntry& change,
   const auto version = version_to_restore(change);
   if (!version) return no_rollback_goal("the history has an invalid version");
   for (const auto& [node, text] : running) {
-    if (text.empty() || text == change.to || base::contains(change.from, text)) continue;
+    if (text.empty() || text == change.to || std::ranges::contains(change.from, text)) continue;
     return no_rollback_goal(fmt::format("{} runs {}, but the last change in the history is the {}",
                                         node,
                                         text,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/run_variables.h"
 
-#include "base/contains.h"
 #include "base/redact.h"
 #include "base/text.h"
 #include "plan/variables.h"
@@ -81,7 +80,7 @@ void capture_fingerprints(StoredTarget& target, const std::set<std::string>& nam
   auto wanted = names;
   if (target.contexts) wanted.insert(kSelectorVariables.begin(), kSelectorVariables.end());
   for (const auto& name : wanted) {
-    if (!target.variables.contains(name) && !base::contains(kSessionVariables, name))
+    if (!target.variables.contains(name) && !std::ranges::contains(kSessionVariables, name))
       target.fingerprints.try_emplace(name, fingerprint_of_variable(name));
   }
 }

@@ -4,7 +4,6 @@
 #include "actions/action_table.h"
 #include "actions/common/manual_commands.h"
 #include "base/build_info.h"
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/first_few.h"
 #include "base/printable.h"
@@ -76,7 +75,7 @@ base::Result<plan::Release> ReleaseSources::add(plan::Release release,
                                                 bool is_supplied,
                                                 playbook::RunbookFiles& files) {
   const auto add_once = [](std::vector<std::string>& texts, const std::string& text) {
-    if (!base::contains(texts, text)) texts.push_back(text);
+    if (!std::ranges::contains(texts, text)) texts.push_back(text);
   };
   const auto code = [](const std::string& text) { return "`" + base::printable_line(text) + "`"; };
   if (!release.package.empty())
@@ -247,7 +246,7 @@ void select_streams(actions::Manual& manual, Session& session) {
   }
 
   const auto& steps = manual.steps.list;
-  if (std::ranges::find(steps, "lead-work-queues", &playbook::Step::action) == steps.end()) return;
+  if (!std::ranges::contains(steps, "lead-work-queues", &playbook::Step::action)) return;
   checks::PlannedAccess access(input);
   for (const auto& [key, group] : manual.groups) {
     if (will_need_upgraded_leader(manual, group) && access.obstacle(group).empty())

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/status.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/workers.h"
 #include "cluster/cluster_diagnosis.h"
@@ -55,7 +54,7 @@ bool is_retired(const Session& session,
 std::vector<std::string> shown_servers(const Session& session, const cluster::Snapshot& snapshot) {
   auto servers = session.servers();
   for (const auto& name : session.found_down) {
-    if (!base::contains(servers, name)) servers.push_back(name);
+    if (!std::ranges::contains(servers, name)) servers.push_back(name);
   }
   for (const auto& server : session.missing) {
     if (!is_retired(session, server, snapshot)) servers.push_back(server.name);
@@ -72,7 +71,7 @@ std::vector<std::string> shown_servers(const Session& session, const cluster::Sn
 output::Notes server_role_notes(const Session& session, const cluster::Snapshot& snapshot) {
   output::Notes notes;
   if (const auto& temp = session.plan.temp_node;
-      temp && base::contains(shown_servers(session, snapshot), temp->node.name))
+      temp && std::ranges::contains(shown_servers(session, snapshot), temp->node.name))
     notes[temp->node.name] = "temporary";
   for (const auto& node : session.plan.excluded_nodes)
     notes[node.name] = "excluded";
@@ -307,8 +306,8 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
   for (const auto& peer : cluster::peers_outside_of(now)) {
     const auto& name = peer.label();
     if (peer.is_silent() && peer.peer.has_name() && !session.plan.find(name) &&
-        !base::contains(session.plan.excluded_servers, name) &&
-        !base::contains(session.found_down, name))
+        !std::ranges::contains(session.plan.excluded_servers, name) &&
+        !std::ranges::contains(session.found_down, name))
       session.found_down.push_back(name);
   }
 }
@@ -339,7 +338,8 @@ int print_status(Session session, LiveRun& live_run) {
   if (session.settings.output != output::Output::text) {
     auto json = cluster_summary_json(session, snapshot, problems, unfinished);
     json.set("servers", output::cluster_json(servers, snapshot, drains, inspections)["servers"]);
-    if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
+    if (const auto& temp = session.plan.temp_node;
+        temp && std::ranges::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/target.h"
 
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/first_few.h"
@@ -272,7 +271,8 @@ void Target::publish() {
 std::string Target::describe(std::size_t max_places) const {
   std::vector<std::string> names;
   for (const auto& [node, place] : stored_.places) {
-    if (!place.name.empty() && !base::contains(names, place.name)) names.push_back(place.name);
+    if (!place.name.empty() && !std::ranges::contains(names, place.name))
+      names.push_back(place.name);
   }
   return base::first_few(names, max_places);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/unmatched_names.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/io/unlisted_servers.h"
 #include "cluster/raft_groups.h"
@@ -84,12 +83,13 @@ void check_exclusions(const Session& session, const cluster::Snapshot& now, Line
   for (const auto& name : plan.excluded_servers) {
     if (name.ends_with("/*")) {
       const auto cluster = name.substr(0, name.size() - 2);
-      if (!base::contains(plan.clusters(), cluster)) continue;
+      if (!std::ranges::contains(plan.clusters(), cluster)) continue;
       errors.push_back(fmt::format(
           "{}: {} has no effect, because the plan has nodes of that cluster; exclude them by name",
           origin->second,
           name));
-    } else if (!servers.empty() && !base::contains(servers, name) && plan.find(name) == nullptr) {
+    } else if (!servers.empty() && !std::ranges::contains(servers, name) &&
+               plan.find(name) == nullptr) {
       errors.push_back(
           fmt::format("{}: no server is named {}; the servers are {}. Correct or remove the entry.",
                       origin->second,

@@ -3,7 +3,6 @@
 
 #include "actions/common/route_rejection.h"
 #include "actions/maintenance.h"
-#include "base/contains.h"
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "cluster/snapshot_summary.h"
@@ -74,7 +73,7 @@ std::optional<plan::Release> final_target_release(const ReleasePath& path) {
 // rejected the node, because it may also reject restarted members.
 bool has_failed_for_temp_node(const plan::Plan& plan, const run::RunState& state) {
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (base::contains(state.ending.risks, actions::kTempNodeCannotJoin.id)) return false;
+  if (std::ranges::contains(state.ending.risks, actions::kTempNodeCannotJoin.id)) return false;
   return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
          state.reason == run::Reason::not_ready && plan.temp_node &&
          plan.temp_node->use == plan::TempNode::Use::automatic &&

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/access.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/key_paths.h"
@@ -64,7 +63,7 @@ ConfigValue normalize_for_comparison(ConfigValue value, const std::string& key =
       const auto name = base::lower(field.key);
       const bool is_variable = key == "accounts" && field.used_as_variable;
       const bool is_local = key == "resolver" && (name == "dir" || name == "interval");
-      if (!is_variable && !is_local && !base::contains(kIgnoredKeys, name))
+      if (!is_variable && !is_local && !std::ranges::contains(kIgnoredKeys, name))
         fields[name] = normalize_for_comparison(field.value, name);
     }
     auto map = ConfigValue::map();
@@ -74,7 +73,7 @@ ConfigValue normalize_for_comparison(ConfigValue value, const std::string& key =
   }
 
   if (is_bcrypt_hash(value.as_text())) return ConfigValue::text("bcrypt");
-  if (value.is(ConfigValue::Kind::text) && base::contains(kListKeys, key))
+  if (value.is(ConfigValue::Kind::text) && std::ranges::contains(kListKeys, key))
     value = ConfigValue::list({value});
   for (auto& item : value.items())
     item = normalize_for_comparison(item);
@@ -186,7 +185,7 @@ std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
   std::vector<std::string> found;
   for (const auto& [key, what] : kBlocks) {
     const bool has_secret = value_at(config.tree(), key) != value_at(redacted.tree(), key);
-    if (has_secret && !base::contains(found, what)) found.emplace_back(what);
+    if (has_secret && !std::ranges::contains(found, what)) found.emplace_back(what);
   }
   return found;
 }

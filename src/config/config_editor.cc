@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/config_editor.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/key_paths.h"
 #include "nats/nkey.h"
@@ -48,7 +47,7 @@ void for_each_block(ConfigValue& value, const std::function<void(ConfigValue&)>&
   for (auto& item : value.items())
     for_each_block(item, edit);
   for (auto& field : value.fields()) {
-    if (!base::contains(kBlocksWithoutPaths, field.key)) for_each_block(field.value, edit);
+    if (!std::ranges::contains(kBlocksWithoutPaths, field.key)) for_each_block(field.value, edit);
   }
 }
 
@@ -91,7 +90,7 @@ ConfigValue make_user(const std::string& name, const std::string& password) {
 
 // "nats://user:password@host" -> "nats://user:removed@host". A user without a password is a token.
 std::string without_password(const std::string& text) {
-  if (text.find("://") == std::string::npos || text.find('@') == std::string::npos) return text;
+  if (!text.contains("://") || !text.contains('@')) return text;
   auto url = nats::Url::parse(text);
   if (!url) return kRemovedSecret;  // such as a password with a slash
   if (!url->has_user) return text;
@@ -104,7 +103,8 @@ void remove_secret_values(ConfigValue& value, bool is_secret, std::set<std::stri
   for (auto& item : value.items())
     remove_secret_values(item, is_secret, secrets);
   for (auto& field : value.fields())
-    remove_secret_values(field.value, base::contains(kSecretKeys, base::lower(field.key)), secrets);
+    remove_secret_values(
+        field.value, std::ranges::contains(kSecretKeys, base::lower(field.key)), secrets);
   if (value.is(ConfigValue::Kind::list) || value.is(ConfigValue::Kind::map)) return;
   const auto text = text_at(value, "");  // a password may look like a number
   const auto kept = is_secret || nats::seed_in(text) ? kRemovedSecret : without_password(text);
@@ -325,7 +325,7 @@ void ConfigEditor::replace_client_tls(const KeyPair& pair) {
 }
 
 void ConfigEditor::add_account(const std::string& account) {
-  if (!base::contains(config_.accounts(), account))
+  if (!std::ranges::contains(config_.accounts(), account))
     block_at(tree_, "accounts").set(account, ConfigValue::map());
 }
 
@@ -333,7 +333,7 @@ bool ConfigEditor::add_user(const std::string& account,
                             const std::string& name,
                             const std::string& password) {
   ConfigValue* block = nullptr;
-  if (base::contains(config_.accounts(), account)) {
+  if (std::ranges::contains(config_.accounts(), account)) {
     auto& accounts = block_at(tree_, "accounts").fields();
     block = &std::ranges::find(accounts, account, &nats::ConfigField::key)->value;
   } else if (account == nats::kGlobalAccount &&

@@ -59,7 +59,7 @@ base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
 }
 
 bool may_use_environment(const std::string& config) {
-  return config.find('$') != std::string::npos || config.find("include") != std::string::npos;
+  return config.contains('$') || config.contains("include");
 }
 
 }  // namespace

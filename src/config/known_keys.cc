@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/known_keys.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/key_paths.h"
 
@@ -305,12 +304,12 @@ void rename_keys(ConfigValue& value, Block block) {
 }
 
 bool has_path_traversal(const std::string& path) {
-  return base::contains(base::split(path, '/'), "..");
+  return std::ranges::contains(base::split(path, '/'), "..");
 }
 
 bool has_only_jwts(const ConfigValue& value) {
   if (value.is(ConfigValue::Kind::list)) return std::ranges::all_of(value.items(), has_only_jwts);
-  return value.as_text().starts_with("eyJ") && value.as_text().find('/') == std::string::npos;
+  return value.as_text().starts_with("eyJ") && !value.as_text().contains('/');
 }
 
 // Removes the keys that confine() does not keep.
@@ -379,7 +378,7 @@ class KeyFilter {
 // nats-server expands ~ and variables in some paths.
 bool may_leave_directory(const std::string& text) {
   return text.starts_with('/') || text.starts_with('~') || base::lower(text).starts_with("file:") ||
-         text.find("..") != std::string::npos || text.find('$') != std::string::npos;
+         text.contains("..") || text.contains('$');
 }
 
 // See replace_host_references().

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/permissions.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/key_paths.h"
 #include "nats/subject.h"
@@ -96,7 +95,7 @@ std::map<std::string, Permissions> permissions_by_user(const ServerConfig& confi
       const auto name = text_at(user, "user", text_at(user, "nkey"));
       const auto* own = user.find("permissions");
       const auto* effective = own ? own : block.find("default_permissions");
-      if (effective && (without_callout.empty() || base::contains(without_callout, name)))
+      if (effective && (without_callout.empty() || std::ranges::contains(without_callout, name)))
         users[name] = read_permissions(*effective);
     }
   };

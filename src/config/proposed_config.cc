@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/proposed_config.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/draft.h"

@@ -322,9 +322,9 @@ base::Result<ServerConfig> read_offline_config(const plan::Node& node,
 
 std::string explain_config_error(std::string_view error) {
   auto text = base::redacted_output(error);
-  if (text.find("could not be parsed") != std::string::npos)
+  if (text.contains("could not be parsed"))
     return text + "; include quotes in the variable's value: NAME='\"value\"'";
-  if (text.find("variable reference") != std::string::npos && text.ends_with("can not be found"))
+  if (text.contains("variable reference") && text.ends_with("can not be found"))
     return text +
            "; set it in the server's environment or, if the $ is literal, put the value in quotes";
   return text;

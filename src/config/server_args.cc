@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/server_args.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "config/key_paths.h"
 #include "nats/arguments.h"
@@ -55,8 +54,9 @@ constexpr auto kFlags = std::to_array<Flag>({
 });
 
 const Flag* find_flag(const std::string& name) {
-  const auto* found = std::ranges::find_if(
-      kFlags, [&](const Flag& flag) { return base::contains(base::split(flag.names, ' '), name); });
+  const auto* found = std::ranges::find_if(kFlags, [&](const Flag& flag) {
+    return std::ranges::contains(base::split(flag.names, ' '), name);
+  });
   return found == kFlags.end() ? nullptr : found;
 }
 

@@ -2,7 +2,6 @@
 #include "controller/controller.h"
 
 #include "base/clock.h"
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -16,6 +15,7 @@
 #include "output/console.h"
 #include "web/http_server.h"
 
+#include <algorithm>
 #include <csignal>
 #include <mutex>
 
@@ -166,7 +166,7 @@ std::vector<std::string> arguments_for_runs(const std::vector<std::string>& argu
   std::vector<std::string> kept;
   bool has_command = false;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
-    if (base::contains(own, arguments[i])) {
+    if (std::ranges::contains(own, arguments[i])) {
       ++i;
     } else if (arguments[i] != "controller" || std::exchange(has_command, true)) {
       kept.push_back(arguments[i]);
@@ -181,7 +181,7 @@ base::Result<bool> has_seen_sources(platform::Kubectl& kubectl, const Workload& 
   const auto sources =
       TRY(platform::read_server_sources(kubectl, workload.set.object["spec"]["template"]["spec"]));
   return std::ranges::all_of(sources, [&](const platform::ServerSource& source) {
-    return base::contains(seen, source.object["metadata"]["resourceVersion"].text());
+    return std::ranges::contains(seen, source.object["metadata"]["resourceVersion"].text());
   });
 }
 
@@ -263,8 +263,8 @@ int wait_for_controller(const commands::Settings& settings, const WaitOptions& o
                          fmt::format("StatefulSet {} is missing the label {}=true",
                                      workload.set.name,
                                      platform::kControllerLabel));
-    const bool is_final =
-        base::contains(std::vector{current, refused, failed, unhealthy}, workload.status.state);
+    const bool is_final = std::ranges::contains(std::vector{current, refused, failed, unhealthy},
+                                                workload.status.state);
     const bool is_seen =
         workload.is_status_fresh() && (!is_final || TRY(has_seen_sources(kubectl, workload)));
     wait.progress =

@@ -2,7 +2,6 @@
 #include "controller/decision.h"
 
 #include "actions/clients/reconnects.h"
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/text.h"
@@ -51,7 +50,7 @@ std::string find_unknown_id(const std::vector<std::string>& entries) {
   static const auto catalog = commands::finding_catalog();
   for (const auto& entry : entries) {
     auto id = findings::id_of(entry);
-    if (std::ranges::find(catalog, id, &findings::Description::id) == catalog.end()) return id;
+    if (!std::ranges::contains(catalog, id, &findings::Description::id)) return id;
   }
   return {};
 }
@@ -130,11 +129,11 @@ Decision decide_rollout(const Workload& workload, Job job) {
   const auto outdated = workload.outdated_pods();
   // The applications need one of these servers before the others restart.
   job.only = rejecting_pods(workload);
-  std::erase_if(job.only, [&](const auto& pod) { return !base::contains(outdated, pod); });
+  std::erase_if(job.only, [&](const auto& pod) { return !std::ranges::contains(outdated, pod); });
   // A run cannot restart any server while another that it must not touch is down.
   for (const auto& pod : workload.pods) {
-    if (!job.only.empty() && !pod.is_serving() && base::contains(outdated, pod.name) &&
-        !base::contains(job.only, pod.name))
+    if (!job.only.empty() && !pod.is_serving() && std::ranges::contains(outdated, pod.name) &&
+        !std::ranges::contains(job.only, pod.name))
       job.only.push_back(pod.name);
   }
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
@@ -152,7 +151,7 @@ bool must_evict_first(const Workload& workload, const EvictionRequest& eviction,
   // If the rollout has stopped, delay evicting an outdated Pod. It would restart with the
   // change, which the operator may want to revert first.
   const auto outdated = workload.outdated_pods();
-  if (has_stopped) return !workload.has_new_files && !base::contains(outdated, eviction.pod);
+  if (has_stopped) return !workload.has_new_files && !std::ranges::contains(outdated, eviction.pod);
   return outdated.empty() && (!workload.record || workload.record->playbook == playbook::kEviction);
 }
 

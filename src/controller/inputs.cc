@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/inputs.h"
 
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/text.h"
 #include "net/certificate.h"
@@ -17,8 +16,7 @@ using base::Json;
 using platform::ServerSource;
 
 bool is_private_key(const std::string& text) {
-  return base::trim(text).starts_with("-----BEGIN") &&
-         text.find("PRIVATE KEY-----") != std::string::npos;
+  return base::trim(text).starts_with("-----BEGIN") && text.contains("PRIVATE KEY-----");
 }
 
 // A TLS Secret also holds the CA, under the name ca.crt.
@@ -79,9 +77,8 @@ Inputs read_inputs(const Json& spec,
 
   // With pinned certificates, peers reject a new key.
   const bool has_pins = std::ranges::any_of(sources, [](const ServerSource& source) {
-    return std::ranges::any_of(source.files, [](const auto& file) {
-      return file.second.find("pinned_certs") != std::string::npos;
-    });
+    return std::ranges::any_of(
+        source.files, [](const auto& file) { return file.second.contains("pinned_certs"); });
   });
   auto salted_access = Json(Json::Array{access});
   for (const auto& source : sources) {
@@ -118,7 +115,8 @@ std::vector<std::string> changed_objects(const Digests& before, const Digests& a
   std::vector<std::string> objects;
   for (const auto& [name, digest] : after) {
     const auto object = name.substr(0, name.find('/'));
-    if (before.contains(name) && before.at(name) != digest && !base::contains(objects, object))
+    if (before.contains(name) && before.at(name) != digest &&
+        !std::ranges::contains(objects, object))
       objects.push_back(object);
   }
   return objects;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/lockout.h"
 
-#include "base/contains.h"
 #include "findings/acceptances.h"
 
 #include <algorithm>
@@ -104,7 +103,8 @@ std::vector<std::string> find_lockout_causes(const Workload& workload) {
   }
   const auto changed = changed_objects(good, workload.inputs);
   auto causes = changed_objects(good, bad);
-  std::erase_if(causes, [&](const auto& object) { return !base::contains(changed, object); });
+  std::erase_if(causes,
+                [&](const auto& object) { return !std::ranges::contains(changed, object); });
   return causes.empty() && good.access != bad.access ? changed : causes;
 }
 

@@ -2,7 +2,6 @@
 #include "controller/reconciler.h"
 
 #include "actions/common/reload_observer.h"
-#include "base/contains.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -504,7 +503,7 @@ void Reconciler::follow(Workload& workload) {
   auto& status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   const bool is_updating =
-      base::contains(workload.outdated_pods(), output.member) ||
+      std::ranges::contains(workload.outdated_pods(), output.member) ||
       ((status.state == State::rolling_out || active_->job.is_reload) &&
        std::ranges::count(workload.pods, output.member, &platform::Pod::name) > 0);
   if (const auto cause = describe_blocked_pod(workload);
@@ -554,7 +553,7 @@ void Reconciler::finish(Workload& workload) {
     status.loaded_files = active_->files;
     return mark_as_reloaded(workload);
   }
-  if (job.is_reload && base::contains(output.risks, actions::kRestartRequired.id) &&
+  if (job.is_reload && std::ranges::contains(output.risks, actions::kRestartRequired.id) &&
       !std::exchange(attempts.needs_restart, true)) {
     attempts.count = 0;
     attempts.due = {};

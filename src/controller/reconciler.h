@@ -20,9 +20,9 @@ namespace controller {
 class Reconciler {
  public:
   struct Settings {
-    std::vector<std::string> arguments;  // passed to every run
-    plan::fs::path state_dir;
-    std::string notify_url;  // empty disables notifications
+    std::vector<std::string> arguments = {};  // passed to every run
+    plan::fs::path state_dir = {};
+    std::string notify_url = {};  // empty disables notifications
     std::function<decltype(ChildRun::start)> start_run = ChildRun::start;
   };
 

@@ -107,8 +107,7 @@ std::string RunOutput::add(const std::string& line) {
     if (!conditions.empty() &&
         std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))
       return {};
-    return event->step +
-           (event->text.find("waiting ") == std::string::npos ? " is waiting: " : ": ") +
+    return event->step + (!event->text.contains("waiting ") ? " is waiting: " : ": ") +
            one_line(event->text);
   }
 

@@ -34,8 +34,7 @@ void WebhookWatch::poll(const View& view) {
       break;
     }
     // Any other error, such as a missing permission, is no evidence.
-    if (tried.error().what.find("only allowed for updateStrategy") != std::string::npos)
-      return note_failure(view);
+    if (tried.error().what.contains("only allowed for updateStrategy")) return note_failure(view);
   }
   failures_ = 0;
   is_unreachable_ = false;

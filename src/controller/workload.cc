@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/workload.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/user_name.h"
 #include "config/access.h"
@@ -113,7 +112,7 @@ std::vector<std::string> Workload::outdated_pods() const {
   std::vector<std::string> names;
   for (const auto& pod : pods) {
     if (!pod.uid.empty() && (pod.revision != set.revision ||
-                             base::contains(status.outdated_containers, pod.container_id)))
+                             std::ranges::contains(status.outdated_containers, pod.container_id)))
       names.push_back(pod.name);
   }
   return names;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
@@ -412,8 +411,8 @@ class Discovery {
 bool is_temp_node(const DiscoveredServer& server) {
   const auto& tags = server.varz.tags;
   return !server.installation.temp_node_config.empty() ||
-         base::contains(tags, cluster::kAccessOnlyTag) ||
-         base::contains(tags, cluster::kTakesClientsTag) ||
+         std::ranges::contains(tags, cluster::kAccessOnlyTag) ||
+         std::ranges::contains(tags, cluster::kTakesClientsTag) ||
          (server.is_reported_only && server.varz.server_name == plan::kTempNodeName);
 }
 

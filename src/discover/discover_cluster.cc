@@ -39,7 +39,7 @@ base::Result<std::vector<std::string>> urls_of_context(const Request& request) {
     const auto found = plan::read_nats_context(context);
     if (!found) return base::Error(base::ErrorCode::invalid, found.error().what);
     for (const auto& url : found->urls)
-      urls.push_back(url.find("://") == std::string::npos ? "nats://" + url : url);
+      urls.push_back(!url.contains("://") ? "nats://" + url : url);
   }
   return urls;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/down_members.h"
 
-#include "base/contains.h"
 #include "cluster/offline_peers.h"
 #include "discover/server_address.h"
 #include "platform/platform.h"
@@ -24,7 +23,7 @@ bool is_route_to(const plan::Address& route, const DiscoveredServer& server) {
                              ssh.substr(ssh.find('@') + 1)};
   const auto first_label = route.host.substr(0, route.host.find('.'));
   return route.port == server.varz.cluster.cluster_port &&
-         (base::contains(names, route.host) || base::contains(names, first_label) ||
+         (std::ranges::contains(names, route.host) || std::ranges::contains(names, first_label) ||
           route.host == "localhost");
 }
 
@@ -47,7 +46,7 @@ std::vector<plan::Address> configured_routes(const std::vector<DiscoveredServer>
     if (is_temp_node(server)) continue;
     for (const auto& url : server.varz.cluster.urls) {
       const auto route = plan::parse_address(url);
-      if (route && !base::contains(routes, *route)) routes.push_back(*route);
+      if (route && !std::ranges::contains(routes, *route)) routes.push_back(*route);
     }
   }
   return routes;
@@ -105,13 +104,13 @@ bool is_removed_from_configs(const plan::Address& route,
                              const std::vector<DiscoveredServer>& servers) {
   return std::ranges::all_of(servers, [&](const DiscoveredServer& server) {
     const auto loaded = configured_routes({server});
-    if (!base::contains(loaded, route)) return true;
+    if (!std::ranges::contains(loaded, route)) return true;
     if (!server.server_config) return false;
     std::vector<plan::Address> on_disk;
     for (const auto& url : server.server_config->routes())
       on_disk.push_back({url.host, url.port});
     // Without any route in common, natsctl may read the config differently from the server.
-    return !base::contains(on_disk, route) &&
+    return !std::ranges::contains(on_disk, route) &&
            std::ranges::find_first_of(on_disk, loaded) != on_disk.end();
   });
 }
@@ -135,7 +134,7 @@ bool is_unrouted_member(const nats::Varz& candidate, const std::vector<Discovere
   return std::ranges::count(configured_routes(servers),
                             candidate.cluster.cluster_port,
                             &plan::Address::port) > 0 ||
-         base::contains(absent_meta_peers(servers), candidate.server_name);
+         std::ranges::contains(absent_meta_peers(servers), candidate.server_name);
 }
 
 bool is_peer_of_unmonitored(const nats::Varz& candidate,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/membership.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "discover/server_address.h"
@@ -72,7 +71,7 @@ std::map<std::string, int> count_sole_users(const UsersByPlace& places) {
 bool listens_at(const platform::Candidate& candidate, plan::Address address) {
   const auto& place = candidate.installation;
   if (address.host == place.executor.host_name()) address.host = place.host;
-  return base::contains(candidate.listens, address);
+  return std::ranges::contains(candidate.listens, address);
 }
 
 using ServerGroup = std::vector<const DiscoveredServer*>;
@@ -231,7 +230,7 @@ std::vector<plan::Address> vacant_routes(const std::vector<const DiscoveredServe
         continue;
       // All other ways to write the host of a server are equivalent.
       if (!is_remote_ip(route)) route.host.clear();
-      if (!base::contains(vacant, route)) vacant.push_back(route);
+      if (!std::ranges::contains(vacant, route)) vacant.push_back(route);
     }
   }
   return vacant;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/server_discovery.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -57,7 +56,7 @@ class Errors {
   bool keep(const Result<T>& result) {
     if (result) return true;
     if (!first_) first_ = result.error();
-    if (!base::contains(lines_, result.error().what)) lines_.push_back(result.error().what);
+    if (!std::ranges::contains(lines_, result.error().what)) lines_.push_back(result.error().what);
     return false;
   }
 
@@ -176,7 +175,7 @@ class ClusterSearch {
 
   void ignore(const std::string& name, const char* reason = "no cluster member has a route to it") {
     const auto note = name + " is ignored: " + reason;
-    if (!base::contains(found_.notes, note)) found_.notes.push_back(note);
+    if (!std::ranges::contains(found_.notes, note)) found_.notes.push_back(note);
   }
 
   void remove_unrelated_servers() {
@@ -205,7 +204,8 @@ class ClusterSearch {
       const auto& host = hosts[index++];
       if (!more) host_errors_.emplace(host, more.error());
       // A named host that does not respond is reported as a missing server.
-      if (!more && more.error().code == ErrorCode::timeout && base::contains(search_.hosts, host)) {
+      if (!more && more.error().code == ErrorCode::timeout &&
+          std::ranges::contains(search_.hosts, host)) {
         unanswered_.keep(more);
       } else if (errors.keep(more)) {
         all.insert(all.end(), more->begin(), more->end());
@@ -227,7 +227,7 @@ class ClusterSearch {
   // may belong to a different cluster.
   bool is_named(const platform::Installation& place) const {
     return platform::traits_of(place.executor).uses_images ||
-           base::contains(search_.hosts, place.executor.host) ||
+           std::ranges::contains(search_.hosts, place.executor.host) ||
            std::ranges::any_of(named_, [&](const plan::Address& address) {
              return ssh_names_.destination(address.host) == place.executor.host;
            });
@@ -602,7 +602,7 @@ class ClusterSearch {
       if (!plan::parse_address(plan::Address{host, 1}.text())) continue;
       if (purpose_ == Purpose::status && is_unresponsive_host(host)) continue;
       const auto destination = ssh_names_.destination(host);
-      if (!base::contains(search_.hosts, destination) && tried_.insert(destination).second)
+      if (!std::ranges::contains(search_.hosts, destination) && tried_.insert(destination).second)
         destinations.push_back(destination);
     }
     const auto wanted = wanted_members();
@@ -715,6 +715,7 @@ class ClusterSearch {
   Result<void> add_down_members() {
     const auto running = first_member();
     if (running == servers().end()) return no_running_server_error();
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): adding a member moves it
     const auto model = *running;
     const auto add_unit_on = [&](const std::string& host) {
       if (has_member_on(host) || host_errors_.contains(host)) return;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/server_lookup.h"
 
-#include "base/contains.h"
 #include "base/wait.h"
 #include "cluster/io/http_monitoring_client.h"
 #include "cluster/io/system_monitoring_client.h"
@@ -157,7 +156,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
     plan::Node node{.client = address, .executor = executor};
     platform::add_routes(node);
     if (auto temp = temp_node_of(installation);
-        temp && config && base::contains(config->tags(), cluster::kAccessOnlyTag)) {
+        temp && config && std::ranges::contains(config->tags(), cluster::kAccessOnlyTag)) {
       temp->node.client = address;
       if (auto server = query_as_system_user(cluster::temp_node_settings(*temp))) return server;
     }

@@ -41,7 +41,7 @@ Result<plan::Node> parse_monitoring_url(std::string text) {
   const auto host = text.substr(0, text.find('/'));
   node.monitor_path = text.substr(host.size());
   if (node.monitor_path.ends_with('/')) node.monitor_path.pop_back();
-  const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
+  const bool has_port = host.contains(':') && !host.ends_with(']');
   node.monitor =
       TRY(plan::parse_address(has_port ? host : fmt::format("{}:{}", host, kMonitorPort)));
   node.monitor = dialable(node.monitor);
@@ -87,7 +87,7 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
   net::HttpClient client({.host = address.host, .port = address.port, .max_response_bytes = 4096});
   const auto response = client.request({.path = "/varz", .timeout = kPortProbeTimeout});
   // Source: Go net/http/server.go
-  if (!node.monitor_tls && response.body.find("HTTPS server") != std::string::npos)
+  if (!node.monitor_tls && response.body.contains("HTTPS server"))
     return {ErrorCode::io, "the port uses TLS; pass https://" + address.text()};
   if (node.monitor_tls && answers_plain_http(address)) return missing_tls_error(address);
   return {ErrorCode::io,

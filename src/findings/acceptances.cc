@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "findings/acceptances.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -55,7 +54,7 @@ void Acceptances::revoke(std::string_view id) {
 }
 
 void Acceptances::add(const std::string& entry) {
-  if (!base::contains(entries, entry)) entries.push_back(entry);
+  if (!std::ranges::contains(entries, entry)) entries.push_back(entry);
 }
 
 void Acceptances::add_all(const std::vector<std::string>& more) {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/temp_node_access.h"
 #include "gates/evaluation.h"
@@ -50,7 +49,7 @@ bool is_temp_node_url(const std::string& url,
   if (!sample || !sample->varz || !url.ends_with(":" + std::to_string(temp.client.port)))
     return false;
   const auto& own = sample->varz->connect_urls;
-  return base::contains(own, url);
+  return std::ranges::contains(own, url);
 }
 
 std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {

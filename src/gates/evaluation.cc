@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/evaluation.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/offline_peers.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/replacement.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -54,7 +55,7 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context) {
   }
   const auto replacement = playbook::replacement_of(context.step);
   std::erase_if(nodes, [&](const plan::Node* node) {
-    const bool is_ahead = base::contains(replacement.ahead, node->name);
+    const bool is_ahead = std::ranges::contains(replacement.ahead, node->name);
     return (is_ahead && cluster::has_left_meta_group(context.now, node->name)) ||
            ((is_ahead || node->name == replacement.leaving) && !fresh_sample(context, node->name));
   });

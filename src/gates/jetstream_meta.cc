@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "gates/jetstream_context.h"
 
@@ -116,7 +115,7 @@ std::string peer_mismatch_hints(const plan::Plan& plan,
   std::erase(missing, meta.leader);
   for (const auto& peer : meta.replicas) {
     // A server of the plan has its own diagnosis.
-    if (!base::contains(members, peer.name) && !plan.is_member(peer.name))
+    if (!std::ranges::contains(members, peer.name) && !plan.is_member(peer.name))
       unexpected.push_back(peer);
     std::erase(missing, peer.name);
   }

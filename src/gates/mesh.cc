@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/diagnosis.h"
 #include "cluster/healthz_assets.h"
@@ -49,12 +48,12 @@ void check_routes(ConditionResults& results,
   const auto missing = missing_routes(context, *now.sample, mesh);
   std::vector<std::string> connected;
   for (const auto& name : expected) {
-    if (!base::contains(missing, name)) connected.push_back(name);
+    if (!std::ranges::contains(missing, name)) connected.push_back(name);
   }
   auto text = "routes to " + join_names(connected);
   for (const auto& peer : now.sample->routez->peers) {
     const auto name = peer.remote_name.value_or("");
-    if (!base::contains(missing, name)) continue;
+    if (!std::ranges::contains(missing, name)) continue;
     text += " (and a stale route to " + name + ")";
     break;
   }
@@ -232,8 +231,8 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
     check_links(results, context, *node);
   }
   for (const auto& [sender, receiver] : cluster::find_silent_routes(context.now)) {
-    if (base::contains(others, context.plan.find(sender)) &&
-        base::contains(others, context.plan.find(receiver)))
+    if (std::ranges::contains(others, context.plan.find(sender)) &&
+        std::ranges::contains(others, context.plan.find(receiver)))
       results.not_met(receiver, "nothing arrives from " + sender, "routes that carry messages");
   }
   return results.take();

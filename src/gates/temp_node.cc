@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
+
+#include <algorithm>
 
 // Checks that the temporary node has joined the cluster, and that it has been removed completely.
 namespace gates {
@@ -96,7 +97,7 @@ void check_same_cluster(ConditionResults& results,
   });
   // /varz keeps the last list if the new one is empty, as on a host with only a loopback interface.
   // Source: nats-server server/monitor.go, updateVarzRuntimeFields.
-  const bool is_advertised = urls.size() > 1 && base::contains(urls, temp.client.text());
+  const bool is_advertised = urls.size() > 1 && std::ranges::contains(urls, temp.client.text());
   std::string text = has_route ? "a route to a server that is not a cluster member" : expected;
   if (!has_route && is_advertised) text = "still advertises " + temp.client.text();
   results.add(member, !has_route && !is_advertised, text, expected);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nats/arguments.h"
 
-#include "base/contains.h"
 #include "base/text.h"
+
+#include <algorithm>
 
 namespace nats {
 
@@ -25,7 +26,7 @@ std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
     argument.name = flag.substr(0, equals);
     if (equals != std::string::npos) {
       argument.value = flag.substr(equals + 1);
-    } else if (!base::contains(without_value, flag) && i + 1 < args.size()) {
+    } else if (!std::ranges::contains(without_value, flag) && i + 1 < args.size()) {
       argument.value = args[++i];
       argument.words.push_back(argument.value);
     }
@@ -37,7 +38,7 @@ std::string find_flag_value(const std::vector<std::string>& args,
                             const std::vector<std::string>& names) {
   std::string value;
   for (const auto& argument : parse_arguments(args)) {
-    if (base::contains(names, argument.name)) value = argument.value;
+    if (std::ranges::contains(names, argument.name)) value = argument.value;
   }
   return value;
 }

@@ -293,8 +293,7 @@ base::Result<ConfigLexer::Scalar> ConfigLexer::number() {
   skip_digits();
   if (peek() == '.') return fraction(from);
   if (peek() == '-' && !negative) return date(from);
-  if (std::string_view("kmgtpe").find(static_cast<char>(peek() | 0x20)) != std::string_view::npos &&
-      peek() != kEnd) {
+  if (std::string_view("kmgtpe").contains(static_cast<char>(peek() | 0x20)) && peek() != kEnd) {
     next();
     while (peek() == 'b' || peek() == 'B' || peek() == 'i' || peek() == 'I')
       next();

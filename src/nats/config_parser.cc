@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nats/config_parser.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/limits.h"
 #include "base/text_file.h"
@@ -179,7 +178,7 @@ class Parser {
     // position of a map is its end.
     if (first == '{') {
       place = lexer_.place();
-    } else if (std::string_view("\"'[(").find(static_cast<char>(first)) != std::string_view::npos) {
+    } else if (std::string_view("\"'[(").contains(static_cast<char>(first))) {
       ++place.column;
     }
     out.set_place(place);
@@ -306,7 +305,7 @@ class Parser {
     const std::string what =
         "variable reference for '" + name + "' on line " + std::to_string(line);
     const auto& pending_variables = context_.variables;
-    if (base::contains(pending_variables, name)) {
+    if (std::ranges::contains(pending_variables, name)) {
       return base::Error(base::ErrorCode::invalid, "variable reference cycle for '" + name + "'");
     }
     if (const auto found = context_.environment(name)) {

@@ -64,7 +64,7 @@ bool is_one_word(const std::string& key) {
 std::string format_key(const std::string& key) {
   if (is_plain_key(key)) return key;
   for (const char quote : {'"', '\''}) {
-    if (key.find(quote) == std::string::npos) return quote + key + quote;
+    if (!key.contains(quote)) return quote + key + quote;
   }
   if (is_one_word(key)) return key;
   auto changed = key;
@@ -79,7 +79,7 @@ std::string format_real(double value) {
       std::to_chars(digits.data(), digits.data() + digits.size(), value, std::chars_format::fixed)
           .ptr;
   const std::string text(digits.data(), end);
-  return text.find('.') == std::string::npos ? text + ".0" : text;
+  return !text.contains('.') ? text + ".0" : text;
 }
 
 void write(const ConfigValue& value, const std::string& indent, std::string& out);

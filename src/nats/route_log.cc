@@ -30,9 +30,9 @@ std::vector<std::string> route_messages(const std::string& log) {
 std::string find_route_rejection(const std::string& log) {
   std::string rejection;
   for (const auto& message : route_messages(log)) {
-    const bool is_tls_failure = message.starts_with("TLS route handshake error") &&
-                                (message.find("certificate") != std::string::npos ||
-                                 message.find("remote error") != std::string::npos);
+    const bool is_tls_failure =
+        message.starts_with("TLS route handshake error") &&
+        (message.contains("certificate") || message.contains("remote error"));
     if (is_tls_failure || message.starts_with("Route Error 'Authorization"))
       rejection = message.substr(0, message.find(" (CN="));
   }

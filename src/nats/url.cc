@@ -47,7 +47,7 @@ std::string format_url(const Url& url, const std::string& password) {
     if (url.has_password) text += ":" + password;
     text += "@";
   }
-  const bool bracketed = url.host.find(':') != std::string::npos;
+  const bool bracketed = url.host.contains(':');
   text += bracketed ? "[" + url.host + "]" : url.host;
   if (url.port != 0) text += ":" + std::to_string(url.port);
   return text + url.path;
@@ -82,7 +82,7 @@ base::Result<HostPort> HostPort::parse(std::string_view text, int default_port) 
 }
 
 std::string HostPort::text() const {
-  const bool bracketed = host.find(':') != std::string::npos;
+  const bool bracketed = host.contains(':');
   return (bracketed ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 

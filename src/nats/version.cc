@@ -59,7 +59,7 @@ base::Result<Version> Version::parse(std::string_view text) {
 
   Version version;
   version.build = cut_tail(rest, '+');
-  const bool has_suffix = rest.find('-') != std::string_view::npos;
+  const bool has_suffix = rest.contains('-');
   version.suffix = cut_tail(rest, '-');
   if (has_suffix && version.suffix.empty()) return error;
 

@@ -228,8 +228,7 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   if (handshake == Handshake::after_info) {
     const auto info = receive_until(*socket, "\n", deadline);
     if (!info) return Error(ErrorCode::timeout, "no INFO received");
-    if (info->find("\"tls_required\":true") == std::string::npos &&
-        info->find("\"tls_available\":true") == std::string::npos)
+    if (!info->contains("\"tls_required\":true") && !info->contains("\"tls_available\":true"))
       return Error(ErrorCode::refused, "TLS is not enabled");
   }
 

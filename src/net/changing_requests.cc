@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/changing_requests.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -25,7 +24,7 @@ bool is_changing_request(std::string_view subject) {
                                       "UPDATE"};
   return subject.starts_with('$') &&
          std::ranges::any_of(base::split(subject, '.'), [&](const std::string& token) {
-           return base::contains(kOperations, token);
+           return std::ranges::contains(kOperations, token);
          });
 }
 

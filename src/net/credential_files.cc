@@ -30,13 +30,13 @@ base::Result<std::string> read_pem(const plan::fs::path& file, std::string_view 
   auto pem = TRY(base::read_file_up_to(file, base::limits::kCredentials));
   const auto boundary = std::string(label) + "-----";
   const auto text = base::decode_text(pem);
-  if (pem.find(boundary) == std::string::npos) {
+  if (!pem.contains(boundary)) {
     return unusable_file_error(file,
-                               text && text->find(boundary) != std::string::npos
+                               text && text->contains(boundary)
                                    ? "the file is in UTF-16; save it as UTF-8"
                                    : "no " + base::lower(label) + " in PEM format");
   }
-  if (pem.find("\n-----END") == std::string::npos)
+  if (!pem.contains("\n-----END"))
     return unusable_file_error(file, "no line starts with -----END; remove any indentation");
   return pem;
 }
@@ -68,7 +68,7 @@ base::Result<void> check_tls_files(const plan::Auth& auth) {
   for (const auto& file : {auth.ca, auth.cert}) {
     if (file.empty()) continue;
     const auto pem = TRY(read_pem(file, "CERTIFICATE"));
-    if (subjects_in(pem).empty() && pem.find("BEGIN TRUSTED CERTIFICATE") == std::string::npos)
+    if (subjects_in(pem).empty() && !pem.contains("BEGIN TRUSTED CERTIFICATE"))
       return unusable_file_error(file, "the certificate is damaged; copy it again");
   }
   if (!auth.key.empty()) TRY(read_pem(auth.key, "PRIVATE KEY"));

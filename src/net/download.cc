@@ -57,7 +57,7 @@ struct Url {
 
   // "example.com:443", "[::1]:443"
   std::string host_and_port() const {
-    const bool is_ipv6 = host.find(':') != std::string::npos;
+    const bool is_ipv6 = host.contains(':');
     return fmt::format("{}:{}", is_ipv6 ? "[" + host + "]" : host, server_port());
   }
 

@@ -197,7 +197,7 @@ class DialingClient final : public Client {
       : Client(host, port), next_socket_(next_socket) {}
 
  private:
-  bool create_and_connect_socket(typename Client::Socket& socket, httplib::Error& error) override {
+  bool create_and_connect_socket(Client::Socket& socket, httplib::Error& error) override {
     socket.sock = next_socket_();
     if (!socket.is_open()) error = httplib::Error::Connection;
     return socket.is_open();

@@ -76,7 +76,7 @@ std::string read_listener_lines(const char* file) {
   std::string lines;
   std::string line;
   std::getline(table, line);  // the heading
-  while (std::getline(table, line) && line.find(kListening) != std::string::npos)
+  while (std::getline(table, line) && line.contains(kListening))
     lines += line + "\n";
   return lines;
 }
@@ -132,7 +132,7 @@ std::string parse_hex_address(std::string_view digits) {
 std::vector<Listener> parse_listeners(const std::string& text) {
   std::vector<Listener> result;
   for (const auto& line : base::split(text, '\n')) {
-    if (line.find(kListening) == std::string::npos) continue;
+    if (!line.contains(kListening)) continue;
     const auto fields = split_words(line);
     if (fields.size() < 10) continue;
     const auto colon = fields[1].find(':');

@@ -336,7 +336,7 @@ struct LibnatsConnection::State {
     if (status != NATS_NOT_PERMITTED) return;
 
     auto& state = *static_cast<State*>(closure);
-    const auto names = [&](const std::string& part) { return text.find(part) != text.npos; };
+    const auto names = [&](const std::string& part) { return text.contains(part); };
     const std::scoped_lock lock(state.inbox_mutex, state.mutex);
     if (names(fmt::format("Subscription to \"{}.*\"", state.inbox))) state.inbox_violation = text;
     for (auto& [reply, pending] : state.pending_requests) {
@@ -708,10 +708,9 @@ std::string LibnatsConnection::new_inbox() const {
 }
 
 std::string client_url(const plan::Address& address) {
-  return fmt::format(
-      "nats://{}:{}",
-      address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]",
-      address.port);
+  return fmt::format("nats://{}:{}",
+                     !address.host.contains(':') ? address.host : "[" + address.host + "]",
+                     address.port);
 }
 
 std::string client_url(const plan::Node& node) {

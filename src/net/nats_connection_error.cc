@@ -25,22 +25,21 @@ std::string last_libnats_error() {
 }  // namespace
 
 bool has_rejected_certificate() {
-  return last_libnats_error().find(":cert=") != std::string::npos;
+  return last_libnats_error().contains(":cert=");
 }
 
 // Source: OpenSSL crypto/x509/x509_txt.c
 bool has_rejected_name() {
   const auto error = last_libnats_error();
-  return error.find(":hostname mismatch:") != std::string::npos ||
-         error.find(":IP address mismatch:") != std::string::npos;
+  return error.contains(":hostname mismatch:") || error.contains(":IP address mismatch:");
 }
 
 bool is_login_rejected(const Error& error) {
-  return error.what.find("(Authentication Violation)") != std::string::npos;
+  return error.what.contains("(Authentication Violation)");
 }
 
 bool is_login_missing(const Error& error) {
-  return error.what.find("authentication required;") != std::string::npos;
+  return error.what.contains("authentication required;");
 }
 
 Error connect_error(int status, const plan::Auth& auth, const std::string& servers) {

@@ -99,8 +99,7 @@ RemoteShell::~RemoteShell() {
 }
 
 bool RemoteShell::can_run(const base::Command& command) {
-  return command.input_file.empty() && command.environment.empty() &&
-         command.input.find('\0') == std::string::npos;
+  return command.input_file.empty() && command.environment.empty() && !command.input.contains('\0');
 }
 
 bool RemoteShell::is_ready() const {

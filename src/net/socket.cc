@@ -86,6 +86,7 @@ Result<base::Descriptor> connect_local(const plan::fs::path& socket) {
   address.sun_family = AF_UNIX;
   socket.string().copy(address.sun_path, sizeof address.sun_path - 1);
   base::Descriptor result(::socket(AF_UNIX, kStreamSocket, 0));
+  if (!result) return Error(ErrorCode::io, std::generic_category().message(errno));
   if (::connect(*result, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
     return result;
   return Error(ErrorCode::refused, std::generic_category().message(errno));

@@ -43,7 +43,7 @@ base::Result<void> open_socks_tunnel(int socket,
   std::string methods{kSocksNoLogin};
   if (!login.user.empty()) methods += kSocksPasswordLogin;
   const auto method = TRY(ask(kSocksVersion + with_length(methods)));
-  if (methods.find(method) == std::string::npos)
+  if (!methods.contains(method))
     return Error(ErrorCode::io, "it needs other credentials, or is no SOCKS 5 proxy");
   if (method == kSocksPasswordLogin &&
       TRY(ask('\1' + with_length(login.user) + with_length(login.password))) != 0)

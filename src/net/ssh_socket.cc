@@ -109,7 +109,7 @@ Result<void> SshSocket::open() {
             spec_.host,
             destination_));
   }
-  const bool is_podman_socket = destination_.find("podman") != std::string::npos;
+  const bool is_podman_socket = destination_.contains("podman");
   return Error(
       ErrorCode::refused,
       fmt::format("{}: {}: access denied; {}",

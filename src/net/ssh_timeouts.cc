@@ -47,8 +47,7 @@ std::optional<Outage> find_outage(const std::string& host) {
 
 // On the local network, the kernel gives up after three seconds with "No route to host".
 bool reports_no_response(const std::string& errors) {
-  return errors.find("timed out") != std::string::npos ||
-         errors.find("No route to host") != std::string::npos;
+  return errors.contains("timed out") || errors.contains("No route to host");
 }
 
 }  // namespace

@@ -184,7 +184,7 @@ constexpr auto kSshFailures = std::to_array<SshFailure>({
 Error ssh_error(const std::string& host, const std::string& errors) {
   const auto output = std::string(base::trim(errors));
   for (const auto& failure : kSshFailures) {
-    if (output.find(failure.pattern) == std::string::npos) continue;
+    if (!output.contains(failure.pattern)) continue;
     auto line = base::split(output, '\n').back();
     if (line.starts_with("ssh: ")) line.erase(0, line.find(' '));
     return {failure.code,

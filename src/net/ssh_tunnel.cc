@@ -87,12 +87,12 @@ class SshTunnel final : public Tunnel {
   // threads' connections, so the port counts as closed only if all of them say so.
   Error explain(const plan::Address& address, const std::string& errors) const {
     auto lines = base::split(base::lower(errors), '\n');
-    std::erase_if(lines, [](auto& line) { return line.find("open failed") == std::string::npos; });
+    std::erase_if(lines, [](auto& line) { return !line.contains("open failed"); });
     if (lines.empty()) return lost();
     const auto other = std::ranges::find_if(
-        lines, [](auto& line) { return line.find("connection refused") == std::string::npos; });
+        lines, [](auto& line) { return !line.contains("connection refused"); });
     if (other == lines.end()) return {ErrorCode::refused, "connection refused"};
-    if (other->find("prohibited") != std::string::npos) {
+    if (other->contains("prohibited")) {
       return {ErrorCode::invalid,
               host_ +
                   ": sshd does not allow tunnels; set AllowTcpForwarding to `local` on that host, "

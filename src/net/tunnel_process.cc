@@ -68,7 +68,7 @@ Result<void> TunnelProcess::start() {
 }
 
 Result<bool> TunnelProcess::is_ready() {
-  const auto has_announced = [this] { return output_.find(program_.ready) != std::string::npos; };
+  const auto has_announced = [this] { return output_.contains(program_.ready); };
   if (process_ && base::reap(process_->pid)) {
     process_.reset();
     if (has_announced()) {

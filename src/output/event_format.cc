@@ -94,7 +94,7 @@ struct EventText {
   std::string operator()(const run::StepSkipped&) const { return of_step(event.text); }
 
   std::string operator()(const run::StepWaiting& waiting) const {
-    const auto* label = event.text.find("waiting") == std::string::npos ? "waiting: " : "";
+    const auto* label = !event.text.contains("waiting") ? "waiting: " : "";
     auto text = terminal.paint(Color::dim, of_step(label + event.text));
     for (const auto& one : waiting.conditions) {
       if (one.met || !terminal.verbose) continue;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/findings_text.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "nats/protocol.h"
@@ -71,7 +70,7 @@ std::string heading_of(const Block& block, const Terminal& terminal) {
   std::vector<std::string> subjects;
   for (const auto& variant : block.variants) {
     for (const auto& subject : variant.subjects) {
-      if (!base::contains(subjects, subject)) subjects.push_back(subject);
+      if (!std::ranges::contains(subjects, subject)) subjects.push_back(subject);
     }
   }
 
@@ -93,7 +92,8 @@ std::string heading_of(const Block& block, const Terminal& terminal) {
 std::vector<std::string> sentences_of(const Block& block) {
   std::vector<std::string> sentences;
   const auto add = [&](const std::string& sentence) {
-    if (!sentence.empty() && !base::contains(sentences, sentence)) sentences.push_back(sentence);
+    if (!sentence.empty() && !std::ranges::contains(sentences, sentence))
+      sentences.push_back(sentence);
   };
 
   const std::span shown(block.variants.data(), std::min(block.variants.size(), kMaxVariants));
@@ -138,14 +138,15 @@ std::string findings_text(const findings::Findings& found,
 
 std::string explain_accounts(std::string_view text) {
   const std::string account = nats::kGlobalAccount;
-  const bool is_named = text.find(account + "/") != std::string_view::npos;
+  const bool is_named = text.contains(account + "/");
   return is_named ? account + " is the default account." : "";
 }
 
 std::vector<std::string> ids_with(Severity severity, const findings::Findings& found) {
   std::vector<std::string> ids;
   for (const auto& finding : found) {
-    if (finding.severity == severity && !base::contains(ids, finding.id)) ids.push_back(finding.id);
+    if (finding.severity == severity && !std::ranges::contains(ids, finding.id))
+      ids.push_back(finding.id);
   }
   return ids;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/overview.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/cluster_diagnosis.h"
@@ -36,7 +35,7 @@ constexpr std::size_t kMaxListed = 3;
 constexpr std::size_t kMaxHostChanges = 5;
 
 void add_once(Texts& texts, const std::string& text) {
-  if (!text.empty() && !base::contains(texts, text)) texts.push_back(text);
+  if (!text.empty() && !std::ranges::contains(texts, text)) texts.push_back(text);
 }
 
 std::string row(std::string_view label, const std::string& text, const Terminal& terminal) {
@@ -100,7 +99,8 @@ std::string describe_rejected_requests(const playbook::Preview& preview,
   const bool is_one = scaled.size() == 1;
   const auto groups = cluster::shared_raft_groups(now);
   const auto has_two_replicas = [&](const auto& entry) {
-    return entry.second.expected_replicas() == 2 && base::contains(scaled, entry.second.path());
+    return entry.second.expected_replicas() == 2 &&
+           std::ranges::contains(scaled, entry.second.path());
   };
   const auto with_two = std::ranges::count_if(*groups, has_two_replicas);
 

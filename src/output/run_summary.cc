@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/run_summary.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "output/console.h"
 #include "output/event_format.h"
@@ -31,7 +30,7 @@ std::string node_marks(const ProgressState& progress, const Terminal& terminal) 
   std::string text;
   std::string line;
   for (const auto& node : nodes) {
-    const bool has_failed = base::contains(state.ending.faulty_servers, node);
+    const bool has_failed = std::ranges::contains(state.ending.faulty_servers, node);
     if (!has_failed && (state.has_steps_left(node) || !progress.time_by_node.contains(node)))
       continue;
     const auto mark =

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/codec.h"
 
-#include "base/contains.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/values.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -58,7 +59,7 @@ bool is_node_name(std::string_view text) {
   return !text.empty() && text.front() != '.' && text.front() != '-' &&
          base::printable(text) == text && std::ranges::all_of(text, [&](unsigned char c) {
            return std::isalnum(c) != 0 || c >= 0x80 ||
-                  base::contains(kPunctuation, static_cast<char>(c));
+                  std::ranges::contains(kPunctuation, static_cast<char>(c));
          });
 }
 

@@ -48,7 +48,7 @@ bool is_node_name(std::string_view text);
 
 // Reads an expanded scalar with `reader`. If that fails, reports the error and keeps `value`.
 template <class V, class Reader>
-void read_scalar(V& value, const base::Yaml& scalar, Reader reader) {
+void read_scalar(V& value, const base::Yaml& scalar, const Reader& reader) {
   const auto text = scalar.text();
   if (scalar.kind() != base::Yaml::Kind::scalar) return;
   auto result = reader(text);
@@ -69,7 +69,7 @@ void add_choice_problem(const base::Yaml& yaml,
 
 // Returns a codec for an enum that is written as one of `words`.
 template <class E>
-Codec<E> choice_value(std::vector<std::pair<std::string, E>> words) {
+Codec<E> choice_value(const std::vector<std::pair<std::string, E>>& words) {
   std::vector<std::string> names;
   for (const auto& [name, value] : words)
     names.push_back(name);

@@ -139,7 +139,7 @@ Codec<V> map_value(const MapSchema<V>& shape) {
 
 // Wraps `codec` for a value that may be absent.
 template <class V>
-Codec<std::optional<V>> optional_value(Codec<V> codec) {
+Codec<std::optional<V>> optional_value(const Codec<V>& codec) {
   return {codec.schema,
           [codec](std::optional<V>& value, const base::Yaml& yaml, Source& source) {
             codec.read(value.emplace(), yaml, source);

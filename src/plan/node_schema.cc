@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "plan/plan_schema.h"
 #include "plan/temp_node.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -17,13 +18,12 @@ Codec<std::string> unit_value() {
   codec.read = [read](std::string& value, const base::Yaml& yaml, Source& source) {
     read(value, yaml, source);
     const bool plain = std::all_of(value.begin(), value.end(), [](char c) {
-      return std::isalnum(static_cast<unsigned char>(c)) ||
-             std::string_view(":-_.@").find(c) != std::string_view::npos;
+      return std::isalnum(static_cast<unsigned char>(c)) || std::string_view(":-_.@").contains(c);
     });
     if (!plain || value.empty()) {
       yaml.add_problem(fmt::format("invalid systemd unit name '{}'", value),
                        "expected a name like nats-server");
-    } else if (value.find('.') == std::string::npos) {
+    } else if (!value.contains('.')) {
       value += ".service";
     }
   };
@@ -124,7 +124,7 @@ Codec<ExecutorSpec> executor_value() {
   codec.read = [read](ExecutorSpec& spec, const base::Yaml& yaml, Source& source) {
     const auto type = find_field(yaml, "type");
     const auto word = type ? source.text(type) : spec.type;
-    if (base::contains(kTypes, word)) return read(spec, yaml, source);
+    if (std::ranges::contains(kTypes, word)) return read(spec, yaml, source);
     type.add_problem(
         fmt::format("unknown executor '{}'", word),
         word == "systemd"

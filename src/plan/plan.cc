@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/yaml_writer.h"
 
@@ -13,7 +12,7 @@
 namespace plan {
 
 std::string Address::text() const {
-  if (host.find(':') != std::string::npos) return fmt::format("[{}]:{}", host, port);
+  if (host.contains(':')) return fmt::format("[{}]:{}", host, port);
   return fmt::format("{}:{}", host, port);
 }
 
@@ -26,8 +25,7 @@ bool Address::is_wildcard() const {
 }
 
 bool Address::has_host_name() const {
-  return host.find_first_not_of("0123456789.") != std::string::npos &&
-         host.find(':') == std::string::npos;
+  return host.find_first_not_of("0123456789.") != std::string::npos && !host.contains(':');
 }
 
 base::Result<Address> parse_address(std::string_view text) {
@@ -45,7 +43,7 @@ base::Result<Address> parse_address(std::string_view text) {
 
   const bool bracketed = host.starts_with('[') && host.ends_with(']');
   if (bracketed) host = host.substr(1, host.size() - 2);
-  if (!bracketed && host.find(':') != std::string_view::npos) return bad();
+  if (!bracketed && host.contains(':')) return bad();
 
   // Restrict the characters: addresses reported by servers end up in ssh and shell commands.
   const auto is_allowed = [](unsigned char c) {
@@ -60,8 +58,8 @@ fs::path TempNode::config_file() const {
 }
 
 std::string resolve_playbook(const std::string& name_or_file, const fs::path& directory) {
-  const bool is_file = name_or_file.find('/') != std::string::npos ||
-                       name_or_file.ends_with(".yaml") || name_or_file.ends_with(".yml");
+  const bool is_file = name_or_file.contains('/') || name_or_file.ends_with(".yaml") ||
+                       name_or_file.ends_with(".yml");
   return is_file ? (directory / name_or_file).lexically_normal().string() : name_or_file;
 }
 
@@ -83,7 +81,7 @@ std::vector<std::string> Plan::clusters() const {
   std::vector<std::string> names;
   for (const auto& node : nodes) {
     const auto& name = cluster_of(node);
-    if (!base::contains(names, name)) names.push_back(name);
+    if (!std::ranges::contains(names, name)) names.push_back(name);
   }
   return names;
 }
@@ -120,11 +118,11 @@ bool Plan::is_member(const std::string& name) const {
 }
 
 bool Plan::is_selected(const std::string& name) const {
-  return is_member(name) && (only.empty() || base::contains(only, name));
+  return is_member(name) && (only.empty() || std::ranges::contains(only, name));
 }
 
 bool Plan::excludes(const std::string& server) const {
-  return base::contains(excluded_servers, server);
+  return std::ranges::contains(excluded_servers, server);
 }
 
 std::string Plan::line_excluding(const std::vector<std::string>& servers) const {

@@ -41,9 +41,9 @@ base::Result<Address> parse_address(std::string_view text);
 // The target release: a binary, or an image for containers. Only the version is required; see
 // Plan::release_of().
 struct Release {
-  std::string version;  // version as in /varz, without a leading v: "2.10.27"
-  fs::path binary;      // absolute path; empty: use the official binary
-  std::string sha256;   // lower-case hex; empty: not checked
+  std::string version;      // version as in /varz, without a leading v: "2.10.27"
+  fs::path binary = {};     // absolute path; empty: use the official binary
+  std::string sha256 = {};  // lower-case hex; empty: not checked
   // Image reference, such as "nats:2.10.27" or "nats@sha256:5f0c…". Defaults to the node's current
   // image at the target version.
   std::string image = {};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/plan_check.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "plan/temp_node.h"
 
@@ -89,7 +88,9 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
   std::vector<std::string> members;
   for (const auto& node : plan.nodes)
     members.push_back(node.name);
-  const auto is_member = [&](const std::string& name) { return base::contains(members, name); };
+  const auto is_member = [&](const std::string& name) {
+    return std::ranges::contains(members, name);
+  };
 
   if (!temp.node.name.empty() && is_member(temp.node.name)) {
     problems.push_back(

@@ -37,7 +37,7 @@ std::string redact_urls(std::string text) {
 }
 
 bool is_redacted(const std::string& argument) {
-  return argument.find(kSecret) != std::string::npos;
+  return argument.contains(kSecret);
 }
 
 }  // namespace

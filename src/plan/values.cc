@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plan/values.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/values.h"
 #include "nats/version.h"
 
+#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
@@ -39,7 +39,7 @@ base::Result<std::filesystem::path> read_path(const std::string& text,
                                               PathOn host,
                                               const Environment& environment) {
   if (text.empty()) return invalid_value("expected a path, got an empty string");
-  if (text.find("://") != std::string::npos)
+  if (text.contains("://"))
     return invalid_value(
         "expected a path on this host, got a URL; download the file and specify its path");
   const std::filesystem::path path = text;
@@ -94,12 +94,12 @@ base::Result<std::string> read_server_url(std::string_view text) {
   constexpr std::array<std::string_view, 5> kSchemes = {"", "http", "https", "nats", "tls"};
   auto url = with_lowercase_scheme(text);
   // A run's arguments appear in its journal and its summary (I21).
-  if (authority_of(url).find('@') != std::string::npos) {
+  if (authority_of(url).contains('@')) {
     return invalid_value(
         "a URL must not contain credentials, which other local users could see.\nUse --user with "
         "$NATS_PASSWORD, --system-user with $NATS_SYSTEM_PASSWORD, or $NATS_TOKEN.");
   }
-  if (base::contains(kSchemes, scheme_of(url))) return url;
+  if (std::ranges::contains(kSchemes, scheme_of(url))) return url;
   return invalid_value(fmt::format(
       "natsctl does not connect with {}://; use http:// or https:// for a monitoring port, and "
       "nats:// or tls:// for a client port",
@@ -110,7 +110,7 @@ base::Result<std::string> read_mirror_url(std::string_view text) {
   auto url = with_lowercase_scheme(text);
   const auto authority = authority_of(url);
   const bool is_http = scheme_of(url) == "https" || scheme_of(url) == "http";
-  if (is_http && !authority.empty() && authority.find('@') == std::string::npos) return url;
+  if (is_http && !authority.empty() && !authority.contains('@')) return url;
   return invalid_value(
       "expected an http or https URL without credentials; for example https://example.com/nats");
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/exit_evidence.h"
 
-#include "base/contains.h"
 #include "base/printable.h"
 #include "base/redact.h"
 #include "base/text.h"
@@ -51,14 +50,14 @@ std::string_view message_at_level(std::string_view line, std::string_view level)
   const auto begin = line.find(" [");
   const auto end = line.find("] ", begin);
   if (!line.starts_with('[') || end == line.npos) return {};
-  if (line.substr(begin, end - begin).find(level) == line.npos) return {};
+  if (!line.substr(begin, end - begin).contains(level)) return {};
   return base::trim(line.substr(end + 2));
 }
 
 // Returns the signal in the first line of a Go stack trace, such as "SIGABRT: abort".
 std::string_view traced_signal(std::string_view line) {
   const auto name = line.substr(0, line.find(": "));
-  return base::contains(kSignalNames, name) ? name : std::string_view();
+  return std::ranges::contains(kSignalNames, name) ? name : std::string_view();
 }
 
 struct LogSummary {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/for_each_node_parallel.h"
 
-#include "base/contains.h"
 #include "base/workers.h"
 
+#include <algorithm>
 #include <map>
 
 namespace platform {
@@ -70,7 +70,7 @@ Sentences collect_sentences(const Nodes& nodes,
   Sentences sentences;
   for (const auto& [node, of_node] : by_node) {
     for (const auto& sentence : of_node) {
-      if (!base::contains(sentences, sentence)) sentences.push_back(sentence);
+      if (!std::ranges::contains(sentences, sentence)) sentences.push_back(sentence);
     }
   }
   return sentences;

@@ -14,7 +14,7 @@ constexpr int kMaxLines = 15;
 
 // Functions, source lines and registers. Source: Go's runtime/traceback.go.
 bool is_part_of_stack_trace(const std::string& line) {
-  return line.find("0x") != std::string::npos || line.find(".go:") != std::string::npos;
+  return line.contains("0x") || line.contains(".go:");
 }
 
 }  // namespace

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/platform.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/injected.h"
 #include "net/dialer.h"
 #include "net/server_name.h"
 #include "platform/hosts.h"
 #include "platform/platform_table.h"
+
+#include <algorithm>
 
 namespace platform {
 
@@ -48,9 +49,10 @@ StartSpec start_spec(const plan::Node& node) {
 
 bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts) {
   if (traits_of(node.executor).has_own_network)
-    return facts.running && !base::contains(facts.running->listens, node.client.port);
+    return facts.running && !std::ranges::contains(facts.running->listens, node.client.port);
   // A server that natsctl has not adopted is found by its client port only.
-  return !base::contains(facts.running ? facts.running->listens : facts.busy_ports, reported_port);
+  return !std::ranges::contains(facts.running ? facts.running->listens : facts.busy_ports,
+                                reported_port);
 }
 
 bool uses_pod_template(const plan::Node& node) {

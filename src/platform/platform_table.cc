@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/platform_table.h"
 
-#include "base/contains.h"
+#include <algorithm>
 
 namespace platform {
 
@@ -13,7 +13,7 @@ const std::vector<Platform>& platforms() {
 
 const Platform& platform_of(const plan::ExecutorSpec& spec) {
   for (const auto& one : platforms()) {
-    if (base::contains(one.types, spec.type)) return one;
+    if (std::ranges::contains(one.types, spec.type)) return one;
   }
   return platforms().back();
 }

@@ -16,7 +16,7 @@ bool is_installed(const std::string& program) {
   const auto is_in = [&](const plan::fs::path& directory) {
     return ::access((directory / program).c_str(), X_OK) == 0;
   };
-  if (program.find('/') != std::string::npos) return is_in({});
+  if (program.contains('/')) return is_in({});
   return std::ranges::any_of(base::split(base::environment_variable("PATH"), ':'), is_in);
 }
 

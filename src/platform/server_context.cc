@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/server_context.h"
 
-#include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
 
@@ -51,7 +50,7 @@ bool is_exportable(const std::string& name) {
              name.begin(),
              name.end(),
              [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_'; }) &&
-         !base::contains(kShellVariables, name);
+         !std::ranges::contains(kShellVariables, name);
 }
 
 // Returns script lines that pass on the variables that a shell cannot export. `env -S` reads them
@@ -188,7 +187,8 @@ void ServerContext::remove_supervisor_attributes() {
   std::string remaining;
   for (const auto& line : base::split(attributes, '\n')) {
     const auto name = std::string_view(line).substr(0, line.find(' '));
-    if (!line.empty() && !base::contains(kSupervisorAttributes, name)) remaining += line + "\n";
+    if (!line.empty() && !std::ranges::contains(kSupervisorAttributes, name))
+      remaining += line + "\n";
   }
   attributes = std::move(remaining);
 }

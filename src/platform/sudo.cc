@@ -26,8 +26,8 @@ constexpr const char* kTrySudoScript = R"sh([ "$(id -u)" = 0 ] || LC_ALL=C sudo 
 Result<bool> asks_for_password(net::Transport& transport) {
   const auto result =
       TRY(transport.run({.argv = {"sh", "-c", kTrySudoScript}, .separate_stderr = true}));
-  return result.errors.find("password is required") != std::string::npos ||
-         result.errors.find("authentication is required") != std::string::npos;
+  return result.errors.contains("password is required") ||
+         result.errors.contains("authentication is required");
 }
 
 // Returns the last line of sudo's error output, or an empty string if the password is accepted.
@@ -81,8 +81,7 @@ class SudoPasswords {
       const auto said = TRY(check_sudo_password(transport, latest_));
       if (said.empty()) return {};
       latest_.clear();
-      const bool is_wrong = said.find("incorrect") != std::string::npos ||
-                            said.find("Authentication failed") != std::string::npos;
+      const bool is_wrong = said.contains("incorrect") || said.contains("Authentication failed");
       if (!is_wrong || attempts == 0 || source_.attempts == 1)
         refuse(transport.host(), said, is_wrong);
     }

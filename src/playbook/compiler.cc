@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/compiler.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "plan/temp_node.h"
 #include "plan/variables.h"
@@ -156,7 +155,7 @@ class StepListBuilder {
     const auto& node = left_over_.node_in_progress;
     const auto restart = std::ranges::find_if(
         phase.steps, [](const auto& step) { return step.type().restarts_member(); });
-    if (!plan_.is_member(node) || base::contains(node_order_.nodes, node) ||
+    if (!plan_.is_member(node) || std::ranges::contains(node_order_.nodes, node) ||
         restart == phase.steps.end())
       return;
     for (auto step = std::next(restart); step != phase.steps.end(); ++step) {

@@ -50,8 +50,7 @@ nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
 }
 
 int leader_rounds(const std::string& version, std::size_t groups) {
-  return rules::kPreferredLeader.is_missing_in(version) ? static_cast<int>(std::bit_width(groups))
-                                                        : 1;
+  return rules::kPreferredLeader.is_missing_in(version) ? std::bit_width(groups) : 1;
 }
 
 // Returns how many steps with the step's effect share the scaling, or 0 if it is not one of them.

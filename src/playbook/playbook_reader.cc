@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/playbook_reader.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "base/yaml.h"
@@ -41,7 +40,7 @@ void report_unknown(const base::Yaml& at,
 
 // Returns whether the action runs for every cluster before the first phase that changes anything.
 template <class Iterator>
-bool precedes_changes(const char* action, Iterator phase, Iterator end) {
+bool precedes_changes(const char* action, Iterator phase, const Iterator& end) {
   for (; phase != end && !phase->each_node; ++phase) {
     const auto& step = phase->steps.front();
     if (step.action == action && step.when.empty()) return true;
@@ -260,7 +259,8 @@ class Reader {
     if (const auto when = map.optional("when")) {
       step.when = when.text();
       const std::vector<std::string> known(std::begin(kWhenWords), std::end(kWhenWords));
-      if (!base::contains(known, step.when)) report_unknown(when, "condition", step.when, known);
+      if (!std::ranges::contains(known, step.when))
+        report_unknown(when, "condition", step.when, known);
     }
 
     for (const auto& argument : step.type().arguments) {

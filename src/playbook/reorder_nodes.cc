@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/reorder_nodes.h"
 
-#include "base/contains.h"
-
 #include <algorithm>
 #include <map>
 
@@ -63,7 +61,7 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
   std::vector<std::string> remaining;
   for (const auto& node_steps : group_by_node(steps.list)) {
     if (!steps.recovery.contains(node_steps.node) || started.contains(node_steps.node)) continue;
-    if (base::contains(remaining, node_steps.node)) return std::nullopt;
+    if (std::ranges::contains(remaining, node_steps.node)) return std::nullopt;
     remaining.push_back(node_steps.node);
   }
   if (remaining.empty()) return std::nullopt;
@@ -99,7 +97,7 @@ std::vector<Step> apply_node_order(const std::vector<Step>& list,
   std::vector<Step> result;
   auto next = order.begin();
   for (const auto& group : all) {
-    const bool is_reordered = base::contains(order, group.node);
+    const bool is_reordered = std::ranges::contains(order, group.node);
     const auto& node_steps = is_reordered && next != order.end() ? by_node[*next++] : group;
     const auto begin = list.begin() + static_cast<std::ptrdiff_t>(node_steps.begin);
     result.insert(result.end(), begin, begin + static_cast<std::ptrdiff_t>(node_steps.count));

@@ -25,7 +25,7 @@ std::string RepairOptions::good_server(const std::string& stream_path) const {
   std::string for_all;
   for (const auto& entry : good) {
     if (is_for_stream(entry, stream_path)) return entry.substr(entry.rfind('=') + 1);
-    if (entry.find('=') == std::string::npos) for_all = entry;
+    if (!entry.contains('=')) for_all = entry;
   }
   return for_all;
 }

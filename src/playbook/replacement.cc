@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/replacement.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/values.h"
 
@@ -65,7 +64,7 @@ std::string describe_stopped_replacement(const Steps& steps,
                                          const std::vector<std::string>& undo) {
   const auto leaving = replacement_of(steps).names();
   if (done.contains(step_id({}, "retire-server"))) return leaving + " has left the cluster.";
-  return base::contains(undo, "reinstate-server")
+  return std::ranges::contains(undo, "reinstate-server")
              ? leaving + " no longer hosts any streams and may have been stopped."
              : "Streams and clients may have moved from " + leaving + " to other servers.";
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/runbook.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/json.h"
 #include "base/printable.h"
@@ -40,7 +39,7 @@ std::string describe_purpose(const RunbookInput& input) {
   Texts before;
   for (const auto& server : servers) {
     const auto& version = input.view.nodes.at(server).version;
-    if (!version.empty() && !base::contains(before, version)) before.push_back(version);
+    if (!version.empty() && !std::ranges::contains(before, version)) before.push_back(version);
   }
   const auto change = release_change_of(input.preview.steps) == ReleaseChange::none
                           ? input.playbook.summary
@@ -105,13 +104,14 @@ std::string list_risks(const RunbookInput& input, const findings::Findings& foun
   std::string text;
   Texts ids;
   for (const auto& finding : found) {
-    if (finding.severity == findings::Severity::note || base::contains(ids, finding.id)) continue;
+    if (finding.severity == findings::Severity::note || std::ranges::contains(ids, finding.id))
+      continue;
     ids.push_back(finding.id);
 
     Texts subjects;
     for (const auto& same : findings::with_id(found, finding.id)) {
       if (!same.subject.empty() && same.subject != finding.subject &&
-          !base::contains(subjects, same.subject))
+          !std::ranges::contains(subjects, same.subject))
         subjects.push_back(same.subject);
     }
 
@@ -273,7 +273,8 @@ std::string describe_hosts(const std::string& script) {
     std::smatch match;
     const auto host =
         std::regex_search(line, match, remote) ? "`" + match.str(1) + "`" : "this host";
-    if (!std::regex_search(line, neutral) && !base::contains(hosts, host)) hosts.push_back(host);
+    if (!std::regex_search(line, neutral) && !std::ranges::contains(hosts, host))
+      hosts.push_back(host);
   }
   return "on " + (hosts.empty() ? "this host" : base::join(hosts, " and "));
 }
@@ -281,7 +282,7 @@ std::string describe_hosts(const std::string& script) {
 // Wraps the script in a Markdown code fence that is longer than any run of backticks inside it.
 std::string code_block(const std::string& script) {
   std::string fence = "```";
-  while (script.find(fence) != std::string::npos)
+  while (script.contains(fence))
     fence += '`';
   return fmt::format("{0}sh\n{1}\n{0}\n", fence, script);
 }
@@ -306,7 +307,7 @@ Texts step_script(const Step& step, const RunbookInput& input) {
   if (!step.gate && step.action != kVerify) return lines;
   const auto has = [&](const std::string& condition) {
     return step.gate && input.plan.is_member(step.node) &&
-           base::contains(step.gate->conditions, condition);
+           std::ranges::contains(step.gate->conditions, condition);
   };
   if (has("on-target-version") && !step.is_undo()) lines.push_back("await runs " + version);
   if (has("on-previous-version")) lines.emplace_back("await restored");
@@ -498,7 +499,7 @@ class Procedure {
                             describe_hosts(script),
                             code_block(script));
       } else if (!step.type().changes() && step.action != kPreflight &&
-                 !base::contains(omitted_, step.action)) {
+                 !std::ranges::contains(omitted_, step.action)) {
         omitted_.push_back(step.action);
       }
     }
@@ -562,7 +563,7 @@ class Procedure {
     return fmt::format(
         kSetup,
         fmt::arg("system",
-                 request.find("$SYSTEM") == std::string::npos
+                 !request.contains("$SYSTEM")
                      ? ""
                      : " Set `SYSTEM` to a nats CLI context for the system account."),
         fmt::arg("programs", input_.functions.empty() ? "curl and jq" : "curl, jq and natsctl"),

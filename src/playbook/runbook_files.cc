@@ -66,7 +66,7 @@ std::string RunbookFiles::expand(std::string commands) const {
 std::string RunbookFiles::definitions(const std::string& commands) const {
   std::string text;
   for (const auto& [variable, path] : files_) {
-    if (commands.find("${" + variable + "}") == std::string::npos) continue;
+    if (!commands.contains("${" + variable + "}")) continue;
     text += fmt::format(
         "{0}=${{{0}:-{1}}}\n", variable, path == "." ? "$PWD" : base::shell_word(path.string()));
   }

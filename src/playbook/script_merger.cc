@@ -131,7 +131,7 @@ std::optional<std::string> merge_scripts(const ScriptMerger::Scripts& scripts,
 
 // Requotes the content of a single-quoted string so that the shell expands the inserted variables.
 std::string requote(const std::string& content) {
-  if (content.find(kNameStart) == std::string::npos) return "'" + content + "'";
+  if (!content.contains(kNameStart)) return "'" + content + "'";
   if (content.find_first_of("$`\\\"!") == std::string::npos) return '"' + content + '"';
   static const std::regex name("\x01[^\x02]*\x02");
   return "'" + std::regex_replace(content, name, "'\"$&\"'") + "'";

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/step.h"
 
-#include "base/contains.h"
 #include "playbook/operation_type.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -70,7 +71,7 @@ std::string step_id(const std::string& node, const std::string& action) {
 std::vector<std::string> members_of(const Steps& steps) {
   std::vector<std::string> nodes;
   for (const auto& step : steps.list) {
-    if (step.is_of_member() && !base::contains(nodes, step.node)) nodes.push_back(step.node);
+    if (step.is_of_member() && !std::ranges::contains(nodes, step.node)) nodes.push_back(step.node);
   }
   return nodes;
 }

@@ -36,9 +36,9 @@ struct ProbeResult {
   std::int64_t resent = 0;     // number of resends after a missing confirmation
   // Statistics for the handover subscribers, which connect to the next server before leaving the
   // old one and should therefore never lose a message.
-  ReceptionStats handover;
-  ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
-  std::vector<std::int64_t> lost_numbers;  // first 100 messages lost by handover subscribers
+  ReceptionStats handover = {};
+  ReceptionStats plain = {};  // subscribers with library defaults, like ordinary clients
+  std::vector<std::int64_t> lost_numbers = {};  // first 100 messages lost by handover subscribers
 
   std::int64_t unconfirmed() const { return sent - confirmed; }
 

@@ -16,6 +16,7 @@
 #include "platform/platform.h"
 #include "rehearsal/recorded_clients.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
@@ -111,11 +112,6 @@ constexpr auto kRounded = std::to_array<std::string_view>({"messages",
                                                            "memory",
                                                            "storage"});
 
-template <class Names>
-bool contains(const Names& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 // Rounds to one significant digit: 17,812 -> 20,000.
 std::int64_t round_to_one_digit(std::int64_t value) {
   if (value < 10) return value;
@@ -134,9 +130,10 @@ Json without_volatile_data(const Json& value, const std::string& name = {}) {
   if (!value.is_object()) return value;
   auto map = Json::object();
   for (const auto& [key, field] : value.fields()) {
-    if (contains(kVolatile, key) || contains(kVolatileIn, fmt::format("{}.{}", name, key)))
+    if (std::ranges::contains(kVolatile, key) ||
+        std::ranges::contains(kVolatileIn, fmt::format("{}.{}", name, key)))
       continue;
-    const bool rounds = contains(kRounded, key) && field.is_number();
+    const bool rounds = std::ranges::contains(kRounded, key) && field.is_number();
     map.set(key,
             rounds ? Json(round_to_one_digit(field.integer())) : without_volatile_data(field, key));
   }

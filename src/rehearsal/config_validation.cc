@@ -106,9 +106,8 @@ Result<ConfigValidation> validate_configs(const ClusterSnapshot& cluster,
     for (const auto& release : tested) {
       auto errors = TRY(find_errors(release.binary, directory->path(), positions));
       // The server may have tried to read a placeholder, whose key is reported as untested.
-      std::erase_if(errors, [](const std::string& error) {
-        return error.find("open placeholder-") != std::string::npos;
-      });
+      std::erase_if(errors,
+                    [](const std::string& error) { return error.contains("open placeholder-"); });
       if (errors.empty()) continue;
       result.rejections.push_back(checks::kConfigRejected.at(
           node.name,

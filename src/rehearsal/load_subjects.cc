@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/load_subjects.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "cluster/interest.h"
 #include "nats/subject.h"
@@ -54,7 +53,7 @@ StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<S
 
   for (const auto& consumer : stream.consumers) {
     for (const auto& filter : subject_filters(consumer)) {
-      if (!base::contains(readers.filters, filter)) readers.filters.push_back(filter);
+      if (!std::ranges::contains(readers.filters, filter)) readers.filters.push_back(filter);
     }
   }
   return readers;
@@ -90,7 +89,7 @@ LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::str
   is_transformed_ = stream_config["subject_transform"].is_object();
   for (const auto& filter : filters) {
     const auto covers = [&](const auto& pattern) { return nats::covers_subject(pattern, filter); };
-    if (!is_transformed_ && !base::contains(patterns_, filter) &&
+    if (!is_transformed_ && !std::ranges::contains(patterns_, filter) &&
         std::ranges::any_of(patterns_, covers))
       filters_.push_back(filter);
   }

@@ -39,7 +39,7 @@ Result<void> check_file_name(const std::string& name) {
 // Source: nats-server server/jetstream.go, Account.EnableJetStream.
 Result<void> check_account_names(const std::string& node, const config::ServerConfig& config) {
   for (const auto& account : config.accounts()) {
-    if (("/" + account + "/").find("/../") == std::string::npos) continue;
+    if (!("/" + account + "/").contains("/../")) continue;
     return Error(
         ErrorCode::invalid,
         fmt::format(
@@ -195,8 +195,9 @@ std::vector<int> find_sandbox_processes(const fs::path& directory) {
     return path.starts_with(directory.string() + "/");
   };
   for (const auto& entry : fs::directory_iterator("/proc", failure)) {
-    const auto pid = std::atoi(entry.path().filename().c_str());
-    if (pid <= 0) continue;
+    const auto number = base::parse_int(entry.path().filename().string());
+    if (!number) continue;
+    const auto pid = static_cast<int>(*number);
     const auto command = base::read_command_line(pid);
     const bool starts = command.size() == 2 && is_below(command[1]);
     if ((starts || is_below(base::read_binary_path(pid).string())) && base::identify(pid))

@@ -51,8 +51,7 @@ Result<std::string> version_of(const std::filesystem::path& binary, const std::s
   const auto outcome = TRY(base::run_command({{binary.string(), "-v"}, std::chrono::seconds(10)}));
   const auto text = base::trim(outcome.output);
   const auto marker = text.rfind(": v");
-  if (!outcome.ok() || marker == std::string_view::npos ||
-      text.find('\n') != std::string_view::npos) {
+  if (!outcome.ok() || marker == std::string_view::npos || text.contains('\n')) {
     return Error(
         ErrorCode::protocol,
         fmt::format(

@@ -339,8 +339,7 @@ std::optional<plan::fs::path> find_staged(platform::Executor& executor,
   const auto expected = release.sha256.empty() ? base::sha256_of_file(release.binary)
                                                : Result<std::string>(release.sha256);
   const auto found = executor.run({{"sh", "-c", R"(sha256sum <"$0")", binary->string()}});
-  if (!expected || !found || found->output.find(*expected) == std::string::npos)
-    return std::nullopt;
+  if (!expected || !found || !found->output.contains(*expected)) return std::nullopt;
   return *binary;
 }
 

@@ -79,8 +79,7 @@ bool is_version(const std::string& version) {
   return !version.empty() && version.front() != '.' &&
          std::all_of(version.begin(), version.end(), [](unsigned char letter) {
            return std::isalnum(letter) != 0 ||
-                  std::string_view(".-+_").find(static_cast<char>(letter)) !=
-                      std::string_view::npos;
+                  std::string_view(".-+_").contains(static_cast<char>(letter));
          });
 }
 
@@ -103,7 +102,7 @@ bool may_use_plain_http(const DownloadOptions& options) {
 // Returns the versions of all words like v2.14.7. In git's list of references, only tags count: a
 // branch such as release/v2.14.8 exists weeks before its release.
 std::vector<nats::Version> tags_in(const std::string& text) {
-  const bool lists_references = text.find(" refs/") != std::string::npos;
+  const bool lists_references = text.contains(" refs/");
   const auto is_in_word = [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '+';
   };

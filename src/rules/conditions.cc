@@ -55,7 +55,7 @@ Matches names_with_blanks(const ConditionInput& input) {
   std::set<std::string> matches;
   for (const auto& server : input.facts.servers) {
     for (const auto* name : {&server.name, &server.cluster}) {
-      if (name->find(' ') != std::string::npos) matches.insert("'" + *name + "'");
+      if (name->contains(' ')) matches.insert("'" + *name + "'");
     }
   }
   return make_result({matches.begin(), matches.end()});

@@ -114,7 +114,7 @@ std::string reported_id(const findings::Description& own,
 }
 
 void add_sentence(std::string& text, const std::string& sentence) {
-  if (text.find(sentence) != std::string::npos) return;
+  if (text.contains(sentence)) return;
   text += text.empty() ? sentence : " " + sentence;
 }
 

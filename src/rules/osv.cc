@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/osv.h"
 
-#include "base/contains.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "rules/advisories.h"
@@ -166,7 +165,7 @@ Result<void> add_osv_entry(Rules& rules, const Json& entry) {
       rules.advisories,
       make_advisory(entry, TRY(Range::parse(base::join(affected.alternatives, " or ")))));
   for (const auto& fix : affected.fixes) {
-    if (!base::contains(rules.fixes, fix)) rules.fixes.push_back(fix);
+    if (!std::ranges::contains(rules.fixes, fix)) rules.fixes.push_back(fix);
   }
   return {};
 }

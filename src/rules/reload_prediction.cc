@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/reload_prediction.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "nats/subject.h"
 #include "rules/pattern.h"
@@ -24,7 +23,7 @@ void add_effect(ReloadPrediction& prediction, const ReloadRule& rule, const std:
   auto& texts = restarts ? prediction.restart_reasons : prediction.caveats;
   const auto text =
       restarts && rule.what.empty() ? key : base::replace_all(rule.what, "{key}", key);
-  if (!text.empty() && !base::contains(texts, text)) texts.push_back(text);
+  if (!text.empty() && !std::ranges::contains(texts, text)) texts.push_back(text);
 }
 
 // Returns the paths of the values that flags set or change, such as "tls.cert_file".

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/approval.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/process.h"
@@ -55,7 +54,7 @@ std::string approval_question(const std::string& done, const Execution& run) {
                        run.options.target);
   std::vector<std::string> nodes;
   for (const auto* step : run.state().remaining_steps()) {
-    if (run.context.plan.is_member(step->node) && !base::contains(nodes, step->node))
+    if (run.context.plan.is_member(step->node) && !std::ranges::contains(nodes, step->node))
       nodes.push_back(step->node);
   }
   if (run.state().controls.approve == Approve::each_node) nodes.resize(1);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/change_of_run.h"
 
-#include "base/contains.h"
 #include "nats/version.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
@@ -16,7 +15,7 @@ namespace {
 
 void add_missing(HistoryEntry::Texts& list, const HistoryEntry::Texts& more) {
   for (const auto& text : more) {
-    if (!text.empty() && !base::contains(list, text)) list.push_back(text);
+    if (!text.empty() && !std::ranges::contains(list, text)) list.push_back(text);
   }
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/cluster_history.h"
 
-#include "base/contains.h"
 #include "base/lease_check.h"
 #include "base/text.h"
 #include "platform/for_each_node_parallel.h"
@@ -44,7 +43,7 @@ std::map<std::string, base::Error> for_each_history_store(
   for (const auto& node : plan.nodes) {
     const auto* store = executors.at(node.name)->history();
     if (store != nullptr && stores.insert(store->name()).second &&
-        !base::contains(skipped, node.name))
+        !std::ranges::contains(skipped, node.name))
       nodes.push_back(&node);
   }
 
@@ -82,7 +81,7 @@ void merge_into(std::vector<HistoryEntry>& entries, const HistoryEntry& entry) {
 
 const HistoryEntry* ClusterHistory::find_run(const std::string& run) const {
   const auto found = std::ranges::find_if(
-      entries, [&](const auto& entry) { return base::contains(entry.runs, run); });
+      entries, [&](const auto& entry) { return std::ranges::contains(entry.runs, run); });
   return found == entries.end() ? nullptr : &*found;
 }
 

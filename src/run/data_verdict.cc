@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/data_verdict.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "cluster/cluster_diagnosis.h"
@@ -39,7 +38,8 @@ struct Comparison {
 // Returns whether a stream or consumer that no server has reported may still exist.
 bool may_be_offline(const RunState& state, const std::string& key) {
   return state.ending.is_jetstream_partial &&
-         !base::contains(state.ending.risks, cluster::kDataLost.id + ":" + cluster::path_of(key));
+         !std::ranges::contains(state.ending.risks,
+                                cluster::kDataLost.id + ":" + cluster::path_of(key));
 }
 
 // Returns the accepted risk that made the gates tolerate data loss, or nullptr.

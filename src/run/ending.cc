@@ -4,7 +4,6 @@
 #include "actions/clients/reconnects.h"
 #include "actions/common/best_effort.h"
 #include "actions/jetstream/replica_conflicts.h"
-#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
@@ -34,7 +33,7 @@ ConsumerReport report_consumers(const RunnerContext& context) {
       context.consumer_recovery != nullptr ? context.consumer_recovery->report() : ConsumerReport();
   const auto delays = context.flows->consumer_delays();
   for (const auto& consumer : delays.stalled) {
-    if (!base::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
+    if (!std::ranges::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
   }
   report.longest_pause = std::chrono::duration_cast<base::milliseconds>(delays.longest);
   report.paused_consumer = delays.longest_of;

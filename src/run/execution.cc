@@ -4,7 +4,6 @@
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/replicas.h"
 #include "actions/keep_online.h"
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/wait.h"
 #include "checks/rollback_blocker.h"
@@ -92,7 +91,7 @@ std::string describe_missing_clients(const findings::Findings& missing) {
 bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
   if (!fault.is_unavailable()) return fault.is_about_links();
   if (fault.health == cluster::Health::down)
-    return !base::contains(nodes_to_roll_back(state), fault.node);
+    return !std::ranges::contains(nodes_to_roll_back(state), fault.node);
   return fault.health == cluster::Health::isolated ||
          state.phase_of(fault.node) != NodePhase::restarting;
 }
@@ -477,8 +476,9 @@ Result<void> Execution::record_failure(const Step& step,
 
 Result<void> Execution::record_acceptances() {
   auto entries = context.plan.policy.accept.entries;
-  std::erase_if(entries,
-                [&](const auto& entry) { return base::contains(state().accepted.entries, entry); });
+  std::erase_if(entries, [&](const auto& entry) {
+    return std::ranges::contains(state().accepted.entries, entry);
+  });
   if (entries.empty()) return {};
   return recorder.record({.data = RisksAccepted{std::move(entries)}});
 }

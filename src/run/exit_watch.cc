@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/exit_watch.h"
 
-#include "base/contains.h"
 #include "base/wait.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
@@ -53,9 +52,9 @@ bool has_change(const RunState& state, const std::string& node, const ServerProc
   if (!keeps_release(state.steps)) return server.version == state.release;
   const auto phase = state.phase_of(node);
   if (is_returning(phase)) return false;
-  if (base::contains(playbook::reloaded_nodes(state.steps), node))
+  if (std::ranges::contains(playbook::reloaded_nodes(state.steps), node))
     return phase >= NodePhase::activated ||
-           base::contains(playbook::nodes_with_new_config(state.steps, state.done), node);
+           std::ranges::contains(playbook::nodes_with_new_config(state.steps, state.done), node);
   return phase >= NodePhase::restarting && state.before.contains(node) &&
          server.server_id != state.before.at(node).server_id;
 }
@@ -174,7 +173,7 @@ Result<std::vector<cluster::Diagnosis>> ExitWatch::diagnose(const cluster::Snaps
 }
 
 Result<void> ExitWatch::expect_exit(const std::string& node) {
-  if (!base::contains(watched_nodes(context_), context_.plan.find(node))) return {};
+  if (!std::ranges::contains(watched_nodes(context_), context_.plan.find(node))) return {};
   stopping_ = node;
   if (!recorder_.state().servers.contains(node)) return {};
   return recorder_.record({.node = node, .data = ExitExpected{}});

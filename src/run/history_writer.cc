@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/history_writer.h"
 
-#include "base/contains.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -9,6 +8,7 @@
 #include "run/change_of_run.h"
 #include "run/cluster_history.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -55,7 +55,8 @@ std::vector<std::string> HistoryWriter::find_new_digests() {
     identified_.insert(name);
     auto digest =
         is_known ? "sha256:" + sha256 : context_.executors.at(name)->digest(state.release);
-    if (!digest.empty() && !base::contains(state.digests, digest) && !base::contains(found, digest))
+    if (!digest.empty() && !std::ranges::contains(state.digests, digest) &&
+        !std::ranges::contains(found, digest))
       found.push_back(std::move(digest));
   }
   return found;

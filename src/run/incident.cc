@@ -2,7 +2,6 @@
 #include "run/incident.h"
 
 #include "actions/clients/reconnects.h"
-#include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
 #include "cluster/cluster_diagnosis.h"
@@ -104,7 +103,7 @@ bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faul
   auto own = playbook::nodes_of_step(step);
   if (step.type().effect != playbook::Effect::reloads_config) own = {step.node};
   return std::ranges::any_of(faults, [&](const cluster::Diagnosis& fault) {
-    return fault.is_unavailable() && !base::contains(own, fault.node) &&
+    return fault.is_unavailable() && !std::ranges::contains(own, fault.node) &&
            !state.crashed.contains(fault.node);
   });
 }

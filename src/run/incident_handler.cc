@@ -3,7 +3,6 @@
 
 #include "actions/clients/reconnects.h"
 #include "actions/common/server.h"
-#include "base/contains.h"
 #include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
@@ -140,8 +139,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& de
   }
 
   if (const auto change = find_external_change(run_); !change.empty()) {
-    return Outcome::paused(Reason::drift,
-                           cause.find(change) == std::string::npos ? cause + "\n" + change : cause);
+    return Outcome::paused(Reason::drift, !cause.contains(change) ? cause + "\n" + change : cause);
   }
   auto outcome = Outcome::paused(reason_to_pause(run_, failure), cause).after(failure);
   if (incident.is_needed_for_quorum) outcome.kept_for_quorum = step.node;
@@ -296,7 +294,7 @@ Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
     const auto& undo = step.type().undo;
     if (step.is_of_member() || undo.empty() || !state.ever_touched.contains(step.id)) continue;
     const auto* undone = state.find_action(undo);
-    const bool is_intact = base::contains(state.undo, undo) &&
+    const bool is_intact = std::ranges::contains(state.undo, undo) &&
                            (undone == nullptr || !state.ever_touched.contains(undone->id));
     const auto done = is_intact ? StepResult() : run_.execute(step, run_.options.immediate);
     if (done) continue;

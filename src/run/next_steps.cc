@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/next_steps.h"
 
-#include "base/contains.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -23,7 +22,7 @@ bool replaces_release_or_server(const Step& step) {
 }
 
 bool compares_data(const Step& step) {
-  return step.gate && base::contains(step.gate->conditions, "no-stream-data-lost");
+  return step.gate && std::ranges::contains(step.gate->conditions, "no-stream-data-lost");
 }
 
 }  // namespace

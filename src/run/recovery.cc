@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
-#include "base/contains.h"
 #include "config/config_files.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
@@ -74,7 +73,7 @@ class NodeRecovery {
   // Returns whether the run has made the server reload its config. False if the server does not respond.
   bool has_reloaded() const {
     const auto& state = run_.state();
-    if (!base::contains(playbook::reloaded_nodes(state.steps), node_)) return false;
+    if (!std::ranges::contains(playbook::reloaded_nodes(state.steps), node_)) return false;
     const auto now = run_.context.poller.fetch(cluster::Freshness::health(node_));
     const auto* sample = now.find(node_);
     return sample && sample->varz &&

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery_options.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -45,7 +44,8 @@ Arguments accepting(Arguments arguments, const Arguments& risks) {
 // The run's plan stores all credential sources except the sudo password file.
 Arguments with_sudo_password(const RunState& state, Arguments arguments) {
   const auto option = std::ranges::find(state.arguments, "--sudo-password-file");
-  if (state.arguments.end() - option < 2 || base::contains(arguments, *option)) return arguments;
+  if (state.arguments.end() - option < 2 || std::ranges::contains(arguments, *option))
+    return arguments;
   return append_arguments(std::move(arguments), {option, option + 2});
 }
 
@@ -82,7 +82,7 @@ std::vector<cluster::RemedyCommand> allowed_remedies(const RunState& state) {
     return state.phase == Phase::running ||
            (playbook::operation_of(state.steps).applies_config_edits &&
             command == cluster::reload_command()) ||
-           (state.phase != Phase::finished && !base::contains(command.arguments, "--only"));
+           (state.phase != Phase::finished && !std::ranges::contains(command.arguments, "--only"));
   });
   const bool has_damage = std::ranges::any_of(state.ending.risks, [](const auto& risk) {
     return findings::id_of(risk) == cluster::kStreamDamaged.id;
@@ -112,7 +112,7 @@ std::string abort_label(const RunState& state) {
                         state.reason == Reason::connection_lost ||
                         state.reason == Reason::no_progress ||
                         (state.reason == Reason::step_failed &&
-                         base::contains(playbook::reloaded_nodes(state.steps), node));
+                         std::ranges::contains(playbook::reloaded_nodes(state.steps), node));
   return is_stuck && !node.empty() && !is_changed(state.phase_of(node)) ? "To abort once fixed"
                                                                         : "To abort the run";
 }
@@ -168,8 +168,10 @@ std::string command_line(const std::string& state_dir, Arguments arguments) {
 Arguments without_options(Arguments arguments, const Arguments& flags, const Arguments& valued) {
   for (auto at = arguments.begin(); at != arguments.end();) {
     const auto name = at->substr(0, at->find('='));
-    const bool has_value = name == *at && base::contains(valued, name) && at + 1 != arguments.end();
-    const bool is_omitted = base::contains(flags, name) || base::contains(valued, name);
+    const bool has_value =
+        name == *at && std::ranges::contains(valued, name) && at + 1 != arguments.end();
+    const bool is_omitted =
+        std::ranges::contains(flags, name) || std::ranges::contains(valued, name);
     at = is_omitted ? arguments.erase(at, at + (has_value ? 2 : 1)) : at + 1;
   }
   return arguments;
@@ -286,7 +288,7 @@ std::string describe_servers_not_rolled_back(const RunState& state) {
   if (keeps_release(state.steps)) return {};
   auto nodes = playbook::members_of(state.steps);
   for (const auto& skipped : state.steps.skipped) {
-    if (!base::contains(nodes, skipped.node)) nodes.push_back(skipped.node);
+    if (!std::ranges::contains(nodes, skipped.node)) nodes.push_back(skipped.node);
   }
 
   std::vector<std::string> staying;

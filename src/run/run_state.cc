@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_state.h"
 
-#include "base/contains.h"
 #include "canary/analysis.h"
 #include "cluster/data_loss.h"
 #include "nats/version.h"
@@ -46,7 +45,7 @@ Ending with_totals(Ending ending, Ending earlier) {
 }
 
 void add_person(std::vector<std::string>& people, const std::string& person) {
-  if (!person.empty() && !base::contains(people, person)) people.push_back(person);
+  if (!person.empty() && !std::ranges::contains(people, person)) people.push_back(person);
 }
 
 // Applies the data of one event to the state.
@@ -80,8 +79,8 @@ struct Transition {
     state.may_have_missed_exit = !state.scaled.empty();
     // Inherit only those undo actions of the predecessor for which this run has a step.
     for (const auto& type : playbook::action_types()) {
-      if (base::contains(state.predecessor->undo, type.undo) &&
-          state.find_action(type.undo) != nullptr && !base::contains(state.undo, type.undo))
+      if (std::ranges::contains(state.predecessor->undo, type.undo) &&
+          state.find_action(type.undo) != nullptr && !std::ranges::contains(state.undo, type.undo))
         state.undo.push_back(type.undo);
     }
   }
@@ -114,7 +113,7 @@ struct Transition {
 
   void operator()(const ClusterSampled& sample) const {
     for (auto& [cause, link] : state.broken_links) {
-      if (!base::contains(sample.broken_links, cause)) link.since.reset();
+      if (!std::ranges::contains(sample.broken_links, cause)) link.since.reset();
     }
     for (const auto& cause : sample.broken_links) {
       auto& [since, longest] = state.broken_links[cause];
@@ -142,7 +141,7 @@ struct Transition {
 
   void operator()(const ReplicasRecorded& recorded) const {
     state.scaled = recorded.scaled;
-    if (!state.scaled.empty() && !base::contains(state.undo, kRestoreReplicas))
+    if (!state.scaled.empty() && !std::ranges::contains(state.undo, kRestoreReplicas))
       state.undo.emplace_back(kRestoreReplicas);
   }
 
@@ -161,7 +160,7 @@ struct Transition {
     if (type.effect != playbook::Effect::none) state.ever_touched.insert(event.step);
     if (step->is_of_member()) {
       state.nodes[step->node] = std::max(state.phase_of(step->node), phase_during(type));
-    } else if (!type.undo.empty() && !base::contains(state.undo, type.undo)) {
+    } else if (!type.undo.empty() && !std::ranges::contains(state.undo, type.undo)) {
       state.undo.push_back(type.undo);
     }
   }
@@ -177,7 +176,7 @@ struct Transition {
     state.current.reset();
     if (state.failed == event.step) state.failed.reset();
     if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
-    if (event.step.find("/rebalance-clients") != std::string::npos) state.balance = event.text;
+    if (event.step.contains("/rebalance-clients")) state.balance = event.text;
 
     const auto* step = state.find(event.step);
     const auto action =
@@ -196,7 +195,7 @@ struct Transition {
     // The gate has verified the data, so later losses are not attributed to this restart.
     const auto before = state.before.find(step->node);
     if (before != state.before.end() && step->gate &&
-        base::contains(step->gate->conditions, kNoDataLost))
+        std::ranges::contains(step->gate->conditions, kNoDataLost))
       before->second.at_stop.reset();
   }
 

@@ -110,7 +110,7 @@ Result<std::string> RunStore::find(const std::string& id) const {
   std::vector<std::string> matches;
   for (const auto& run : all) {
     if (run == id) return run;
-    if (run.find(id) != std::string::npos) matches.push_back(run);
+    if (run.contains(id)) matches.push_back(run);
   }
   if (matches.size() == 1) return matches.front();
   if (matches.empty())

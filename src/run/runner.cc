@@ -285,7 +285,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
 Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
-  if (std::ranges::find(steps, playbook::kPreflight, &Step::action) == steps.end()) return {};
+  if (!std::ranges::contains(steps, playbook::kPreflight, &Step::action)) return {};
   const auto found = checks::check_nodes(checks::CheckPhase::before_node,
                                          context.plan,
                                          state().steps,

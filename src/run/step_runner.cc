@@ -630,7 +630,7 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
     // Record the last poll: the error has only the main cause, and progress events are
     // rate-limited.
     const auto& wait = attempt_.last_wait;
-    if (!wait.text.empty() && done.failure().error.what.find(wait.text) != std::string::npos)
+    if (!wait.text.empty() && done.failure().error.what.contains(wait.text))
       static_cast<void>(recorder_.record(wait));
     add_notes(done.failure().error);
     return done;
@@ -642,7 +642,7 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
 }
 
 void StepRunner::add_notes(Error& error) const {
-  const auto* separator = error.what.find('\n') == std::string::npos ? "; " : "\n";
+  const auto* separator = !error.what.contains('\n') ? "; " : "\n";
   for (const auto& note : attempt_.notes)
     error.what += separator + note;
 }

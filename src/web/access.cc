@@ -101,7 +101,7 @@ bool is_from_other_site(const HttpRequest& request) {
 }  // namespace
 
 bool looks_like_address(std::string_view word) {
-  if (word.starts_with('-') || word.find('/') != std::string_view::npos) return false;
+  if (word.starts_with('-') || word.contains('/')) return false;
   if (is_number(word)) return word.size() <= 5;  // longer numbers are parts of run IDs
   const auto colon = word.rfind(':');
   if (colon != std::string_view::npos && is_number(word.substr(colon + 1))) return true;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/page_data.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "output/history_text.h"
 #include "run/change_of_run.h"
@@ -50,7 +49,7 @@ std::string state_of_step(const PageState& page, const StepResult& step) {
 bool has_other_cause(const StepResult& step) {
   return step.end == StepStatus::failed &&
          std::ranges::none_of(step.conditions, [&](const auto& result) {
-           return !result.met && step.reason.find(result.actual) != std::string::npos;
+           return !result.met && step.reason.contains(result.actual);
          });
 }
 
@@ -266,7 +265,7 @@ std::string describe_versions(const PageState& page) {
   std::vector<std::string> before;
   for (const auto& [node, version] : page.first_versions) {
     const bool is_other = node != page.progress.temp_node && version != page.state().release;
-    if (is_other && !base::contains(before, version)) before.push_back(version);
+    if (is_other && !std::ranges::contains(before, version)) before.push_back(version);
   }
   const auto& state = page.state();
   if (before.empty()) return state.release;

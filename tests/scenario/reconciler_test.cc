@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/reconciler.h"
 
-#include "base/contains.h"
 #include "base/user_name.h"
 #include "controller/leader_election.h"
 #include "platform/kubernetes/kubernetes_executor.h"
 #include "tests/scenario/simulation/controller.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/formats/released.h"
+
+#include <algorithm>
 
 #include <doctest/doctest.h>
 
@@ -24,7 +25,7 @@ struct ScriptedRun {
   bool has_ended = false;
   bool is_reaped = false;
 
-  bool has(const std::string& argument) const { return base::contains(arguments, argument); }
+  bool has(const std::string& argument) const { return std::ranges::contains(arguments, argument); }
 };
 
 class ScriptedChild final : public controller::ChildRun {
@@ -429,7 +430,7 @@ TEST_SUITE("reconciler") {
     step(1min);
     step(10s);
     CHECK(state() == expected);
-    CHECK_FALSE(base::contains(events, "Unhealthy"));
+    CHECK_FALSE(std::ranges::contains(events, "Unhealthy"));
   }
 
   TEST_CASE_FIXTURE(ManagedSet,
@@ -655,7 +656,7 @@ TEST_SUITE("reconciler") {
     end_run(run::Reason::internal_error);
     step(10s);
     CHECK(runs.size() == 2);
-    CHECK_FALSE(base::contains(events, "Failed"));
+    CHECK_FALSE(std::ranges::contains(events, "Failed"));
   }
 
   TEST_CASE_FIXTURE(
@@ -795,7 +796,7 @@ TEST_SUITE("reconciler") {
   TEST_CASE_FIXTURE(ManagedSet,
                     "reconciler: an unaccepted risk delays an eviction for half of the timeout") {
     const auto start = simulation.world.clock.now();
-    while (!base::contains(events, "RisksTaken")) {
+    while (!std::ranges::contains(events, "RisksTaken")) {
       REQUIRE_FALSE(evict("uid-1"));
       reconciler.has_run() ? end_run(run::Reason::findings, {"stream-offline"}) : step(5s);
     }

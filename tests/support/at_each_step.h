@@ -29,8 +29,7 @@ inline std::vector<std::string> at_each_step(const std::filesystem::path& direct
 
 // Returns whether the output of such a command shows that the action has run.
 inline bool has_interrupted_steps(const std::string& output) {
-  return output.find("at-each-step: ") != std::string::npos &&
-         output.find("at-each-step: 0 steps") == std::string::npos;
+  return output.contains("at-each-step: ") && !output.contains("at-each-step: 0 steps");
 }
 
 }  // namespace support

@@ -4,7 +4,6 @@
 #include "actions/clients/client_drain.h"
 #include "actions/clients/reconnects.h"
 #include "actions/common/server.h"
-#include "base/contains.h"
 #include "base/files.h"
 #include "clients/client_balance.h"
 #include "clients/pacing.h"
@@ -238,7 +237,7 @@ StepResult stop_and_record(Context& context,
 }  // namespace
 
 bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Node& node) {
-  return !base::contains(server.listens, node.client.port);
+  return !std::ranges::contains(server.listens, node.client.port);
 }
 
 StepResult move_clients_away(Context& context, const plan::Node& node) {

@@ -93,7 +93,7 @@ Error ReloadObserver::crash_error() const {
   const auto lines = read_new_log();
   // Find the first fatal line. The last lines may be a stack trace or output from the next start.
   auto first = std::ranges::find_if(lines, [](const std::string& line) {
-    return !line.starts_with('[') || line.find("[FTL]") != std::string::npos;
+    return !line.starts_with('[') || line.contains("[FTL]");
   });
   if (first == lines.end()) first -= std::min(kLines, std::ssize(lines));
   const auto cause = base::join({first, first + std::min(kLines, lines.end() - first)}, "\n");
@@ -193,7 +193,7 @@ StepResult ReloadObserver::check_subscriptions() const {
     for (const auto& subscription : client.subscriptions_list_detail) {
       if (remaining.at(client.cid).contains(subscription.sid)) continue;
       if (!log) log = base::join(read_new_log(), "\n");
-      if (log->find("Removed sub " + base::quoted(subscription.subject)) != std::string::npos)
+      if (log->contains("Removed sub " + base::quoted(subscription.subject)))
         lost.insert(cluster::instance_name(client) + " to " + subscription.subject);
     }
   }

@@ -90,7 +90,7 @@ void remove_jetstream(Sample& sample) {
   sample.jetstream_earlier.clear();
   // /healthz checks the meta group after the listeners, so this error means that they are ready.
   // Source: nats-server server/monitor.go.
-  if (sample.healthz && sample.healthz->error.find("meta leader") != std::string::npos)
+  if (sample.healthz && sample.healthz->error.contains("meta leader"))
     sample.healthz = nats::Healthz{.status = "ok"};
 }
 

@@ -2,7 +2,6 @@
 #include "cluster/io/system_account.h"
 
 #include "base/clock.h"
-#include "base/contains.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
 #include "nats/config_parser.h"
@@ -10,6 +9,7 @@
 #include "net/nats_connection.h"
 #include "platform/platform.h"
 
+#include <algorithm>
 #include <atomic>
 #include <mutex>
 
@@ -80,7 +80,7 @@ struct SystemAccount::State {
     }
     // Use the avoided server if no other one is available.
     if (link && !link->leaving) return link;
-    if (!base::contains(settings.servers, avoided)) return last;
+    if (!std::ranges::contains(settings.servers, avoided)) return last;
     auto opened = open(avoided);
     if (opened) return link = *std::move(opened);
     return last;

@@ -2,7 +2,6 @@
 #include "cluster/io/unlisted_servers.h"
 
 #include "base/clock.h"
-#include "base/contains.h"
 #include "base/text.h"
 #include "net/port_check.h"
 
@@ -43,7 +42,7 @@ std::vector<plan::Address> client_addresses(const Snapshot& now,
                                             const std::vector<UnlistedServer>& unlisted) {
   std::vector<plan::Address> addresses;
   const auto add = [&](const plan::Address& address) {
-    if (!base::contains(addresses, address)) addresses.push_back(address);
+    if (!std::ranges::contains(addresses, address)) addresses.push_back(address);
   };
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.varz) continue;

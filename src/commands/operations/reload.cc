@@ -2,7 +2,6 @@
 
 // `natsctl reload`: applies changed configs and certificates, by a reload or a restart of each server.
 #include "actions/common/reload_observer.h"
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/config_checks.h"
@@ -93,7 +92,7 @@ rules::ReloadPrediction predict_reload(const Session& session,
   for (const auto listener : config::kListeners) {
     const auto tls = next.tls(listener);
     const auto is_new = [&](const std::string& file) {
-      return next.new_text_of(file) || base::contains(change.edited, file);
+      return next.new_text_of(file) || std::ranges::contains(change.edited, file);
     };
     const auto block = config::block_of(listener);
     if (tls && std::ranges::any_of(tls->certificates, is_new))
@@ -106,7 +105,7 @@ rules::ReloadPrediction predict_reload(const Session& session,
   });
   facts.has_discovered_gateways =
       sample.gatewayz && std::ranges::any_of(sample.gatewayz->outbound, [&](const auto& gateway) {
-        return !base::contains(next.gateways(), gateway.first);
+        return !std::ranges::contains(next.gateways(), gateway.first);
       });
   if (const auto clients = session.poller->clients(node.name)) {
     for (const auto& client : *clients)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `natsctl replace`: moves the streams and clients of a server away, and removes it.
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/jetstream_checks.h"
@@ -53,7 +52,7 @@ class Replace final : public Operation {
 
   base::Result<void> prepare_plan(plan::Plan& plan, const PlanSource& source) const override {
     const auto& names = source.replacement;
-    if (base::contains(names.all(), names.successor))
+    if (std::ranges::contains(names.all(), names.successor))
       return replace_usage_error("--with: the replacement server must have a different name");
     if (!names.ahead.empty() && !platform::uses_pod_template(plan))
       return replace_usage_error(

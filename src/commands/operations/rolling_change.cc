@@ -142,7 +142,7 @@ class RollingChange final : public Operation {
   std::string result(const Review& review) const override {
     const auto& plan = review.plan;
     const auto cluster = name_of_upgraded_part(review);
-    const bool are_several = cluster.find(", ") != std::string::npos;
+    const bool are_several = cluster.contains(", ");
     auto text =
         fmt::format("{} {} {}", cluster, are_several ? "run" : "runs", plan.release.version);
     if (const auto other = output::other_releases(selected_part(plan), review.now); !other.empty())

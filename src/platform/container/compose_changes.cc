@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/compose_changes.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -54,7 +53,7 @@ ComposeEffect read_dry_run(const std::string& output, const std::string& contain
     } else if (verb == "Recreate" || verb == "Stopping" || verb == "Removing" ||
                (is_container && verb == "Creating")) {
       const auto other = match.str(1) + " " + match.str(2);
-      if (!base::contains(effect.others, other)) effect.others.push_back(other);
+      if (!std::ranges::contains(effect.others, other)) effect.others.push_back(other);
     }
   }
   return effect;
@@ -67,7 +66,8 @@ std::vector<std::string> manual_settings(const Json& config, const Container& co
   for (const auto& [key, settings] : service["networks"].fields())
     networks.push_back(config["networks"][key]["name"].text());
   const auto is_manual = [&](const Json::Field& network) {
-    return is_user_defined_network(network.first) && !base::contains(networks, network.first);
+    return is_user_defined_network(network.first) &&
+           !std::ranges::contains(networks, network.first);
   };
   if (std::ranges::any_of(container.response["NetworkSettings"]["Networks"].fields(), is_manual))
     keys.emplace_back("networks");
@@ -88,7 +88,7 @@ std::vector<std::string> changed_settings(const Json& config, const Container& c
 
   const auto is_set = [&](const Json::Field& variable) {
     const auto entry = variable.first + "=" + without_escapes(variable.second.text());
-    return variable.second.is_null() || base::contains(current["Env"].texts(), entry);
+    return variable.second.is_null() || std::ranges::contains(current["Env"].texts(), entry);
   };
   if (!std::ranges::all_of(service["environment"].fields(), is_set))
     keys.emplace_back("environment");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/compose_file.h"
 
-#include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/yaml.h"
@@ -122,7 +121,7 @@ class ImageSearch {
         const auto services = merged_field(document, "services");
         if (services.kind() != Yaml::Kind::map) continue;
         for (const auto& [name, definition] : services.fields()) {
-          if (!base::contains(names, name)) names.push_back(name);
+          if (!std::ranges::contains(names, name)) names.push_back(name);
         }
       }
     }
@@ -235,7 +234,7 @@ class ImageSearch {
     if (!rest.value.empty()) parts.push_back(std::move(rest));
 
     for (const auto& part : parts) {
-      if (part.value.find('$') != std::string::npos)
+      if (part.value.contains('$'))
         return Error(ErrorCode::invalid, "the image name uses nested variables");
     }
     return parts;
@@ -298,7 +297,7 @@ std::string edit_command(const std::string& text,
   const auto line = std::count(preceding.begin(), preceding.end(), '\n') + 1;
   // Match the preceding text too if it contains the value, as in `nats: { image: nats }`.
   const auto left = preceding.substr(preceding.rfind('\n') + 1);
-  const auto anchor = left.find(source.value) == std::string::npos ? "" : left;
+  const auto anchor = !left.contains(source.value) ? "" : left;
   const auto script = fmt::format(
       "{}s|{}|{}|", line, escape_for_sed(anchor + source.value), escape_for_sed(anchor + value));
   return base::shell_line({"sed", "-i", script, source.file.string()});

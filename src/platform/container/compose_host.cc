@@ -24,7 +24,7 @@ using base::Result;
 constexpr base::nanoseconds kComposeTimeout = std::chrono::minutes(1);  // usually takes about 1s
 
 bool has_failed_with(const base::CommandResult& result, std::string_view cause) {
-  return !result.ok() && base::lower(result.errors).find(cause) != std::string::npos;
+  return !result.ok() && base::lower(result.errors).contains(cause);
 }
 
 Error failure_of(const base::CommandResult& result) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/compose_project.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/text.h"
@@ -73,7 +72,7 @@ std::size_t count_replicas(const Json& containers, const ComposeService& service
   std::vector<std::string> numbers;
   for (const auto& listed : containers.items()) {
     const auto number = listed["Labels"]["com.docker.compose.container-number"].text();
-    if (is_of_service(listed, service) && !base::contains(numbers, number))
+    if (is_of_service(listed, service) && !std::ranges::contains(numbers, number))
       numbers.push_back(number);
   }
   return numbers.size();
@@ -238,7 +237,7 @@ Result<bool> ComposeProject::has_same_hash() {
       Json(service["environment"].fields()).dump());
   const auto hash =
       TRY(host_.compose({"--profile", "*", "config", "--hash", service_.service}, overrides));
-  return hash.output.find(label_of(container_, kConfigHashLabel)) != std::string::npos;
+  return hash.output.contains(label_of(container_, kConfigHashLabel));
 }
 
 std::vector<std::string> ComposeProject::up_arguments(Dependencies dependencies) const {

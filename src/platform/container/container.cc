@@ -204,7 +204,7 @@ bool has_host_network(const Container& container) {
 bool is_user_defined_network(const std::string& name) {
   static const std::set<std::string> builtin_networks = {
       "bridge", "host", "none", "default", "podman", "slirp4netns", "pasta", "private", ""};
-  return !builtin_networks.contains(name) && name.find(':') == std::string::npos;
+  return !builtin_networks.contains(name) && !name.contains(':');
 }
 
 std::string stop_signal_of(const Container& container) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_discovery.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "net/dialer.h"
 #include "net/listeners.h"
@@ -57,7 +56,9 @@ ContainerPorts exposed_ports(const Container& container) {
   for (const auto* section : {"Config", "NetworkSettings"}) {
     const auto* key = std::string_view(section) == "Config" ? "ExposedPorts" : "Ports";
     for (const auto& [port, unused] : container.response[section][key].fields()) {
-      if (port.ends_with("/tcp")) ports.listeners.push_back({"0.0.0.0", std::atoi(port.c_str())});
+      const auto number = base::parse_int(port.substr(0, port.find_first_of("-/")));
+      if (number && port.ends_with("/tcp"))
+        ports.listeners.push_back({"0.0.0.0", static_cast<int>(*number)});
     }
   }
   return ports;
@@ -97,10 +98,10 @@ std::vector<plan::Address> reachable_addresses(const Container& container,
   const auto add = [&](const plan::Address& bound, const std::string& wildcard_host) {
     const bool is_wildcard = bound.host == "0.0.0.0" || bound.host == "::";
     const plan::Address address{is_wildcard ? wildcard_host : bound.host, bound.port};
-    if (!base::contains(result, address)) result.push_back(address);
+    if (!std::ranges::contains(result, address)) result.push_back(address);
   };
   for (const auto& item : published_ports(container)) {
-    if (base::contains(ports.numbers(), item.container_port)) add(item.host_address, host);
+    if (std::ranges::contains(ports.numbers(), item.container_port)) add(item.host_address, host);
   }
   if (!addresses_of(container).empty()) {
     for (const auto port : ports.numbers())
@@ -154,8 +155,7 @@ Candidate candidate_of(const Container& container,
   spec.container = container.name;
   spec.service = unit_of(container);
   // Rootless Podman uses a per-user socket and systemd user units.
-  spec.user_unit =
-      !spec.service.empty() && engine_socket(spec).string().find("/run/user/") != std::string::npos;
+  spec.user_unit = !spec.service.empty() && engine_socket(spec).string().contains("/run/user/");
 
   Installation installation{.executor = spec,
                             .command = container.command,

@@ -527,7 +527,7 @@ Result<void> ContainerExecutor::fetch(const plan::Release& release) {
   auto fetched = images_.fetch(release);
   if (fetched || !release.image_archive.empty()) return fetched;
   const auto mentions = [&](const char* word) {
-    return base::lower(fetched.error().what).find(word) != std::string::npos;
+    return base::lower(fetched.error().what).contains(word);
   };
   if (!mentions("auth") && !mentions("denied")) return fetched;
   const auto pulled = call_engine_host(

@@ -83,7 +83,10 @@ ContainerEvents parse_container_events(const ContainerHistory& history) {
     const auto action = event["Action"].text();
     const auto& attributes = event["Actor"]["Attributes"];
     const bool is_exit = action == "die" || action == "died";
-    if (delay < base::nanoseconds(0) || (is_exit ? events.exits++ : events.exits) > 0) continue;
+    if (delay < base::nanoseconds(0)) continue;
+    const bool follows_exit = events.exits > 0;
+    if (is_exit) ++events.exits;
+    if (follows_exit) continue;
 
     const auto signal = attributes["signal"].text();
     if (action == "start" && delay < kMaxFirstRecordDelay) events.has_start = true;

@@ -65,9 +65,8 @@ Result<std::optional<Container>> inspect_container(Engine& engine, const std::st
   }
   // Docker and Podman return these errors if the name is an ambiguous ID prefix.
   const auto& error = response.error();
-  const bool is_ambiguous =
-      error.what.find("IDs found with provided prefix") != std::string::npos ||
-      error.what.find("more than one result for") != std::string::npos;
+  const bool is_ambiguous = error.what.contains("IDs found with provided prefix") ||
+                            error.what.contains("more than one result for");
   if (error.code != ErrorCode::not_found && !is_ambiguous) return error;
   return std::optional<Container>();
 }

@@ -44,7 +44,7 @@ findings::Finding container_not_running(const plan::Node& node) {
 Result<std::string> read_binary(ContainerFiles container, const std::vector<std::string>& command) {
   std::vector<std::string> files;
   for (const auto& word : command) {
-    if (word.starts_with('/') && word.find("nats-") != std::string::npos) files.push_back(word);
+    if (word.starts_with('/') && word.contains("nats-")) files.push_back(word);
   }
   // Locations in the official scratch and Alpine images.
   files.insert(files.end(), {"/nats-server", "/usr/local/bin/nats-server", "/usr/bin/nats-server"});

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_ports.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -28,11 +27,10 @@ std::vector<int> processes_of(const Container& container) {
   std::error_code failed;
   for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
        at.increment(failed)) {
-    const auto name = at->path().filename().string();
-    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    const auto pid = base::parse_int(at->path().filename().string());
+    if (!pid) continue;
     const auto groups = base::read_file(at->path() / "cgroup");
-    if (groups && groups->find(container.id) != std::string::npos)
-      result.push_back(std::atoi(name.c_str()));
+    if (groups && groups->contains(container.id)) result.push_back(static_cast<int>(*pid));
   }
   return result;
 }
@@ -87,7 +85,7 @@ std::vector<net::Listener> mentioned_listeners(std::vector<net::Listener> listen
 std::optional<ContainerPorts> container_listening_ports(const Container& container) {
   const auto pids = processes_of(container);
   // These processes belong to the container only if they include the PID that the engine reports.
-  if (container.id.empty() || !base::contains(pids, container.pid)) return std::nullopt;
+  if (container.id.empty() || !std::ranges::contains(pids, container.pid)) return std::nullopt;
   std::set<std::uint64_t> sockets;
   for (const auto pid : pids)
     sockets.merge(net::read_sockets(pid));
@@ -118,7 +116,8 @@ std::vector<int> to_plan_ports(const Container& container,
                                const std::vector<int>& container_ports,
                                const std::string& host) {
   const auto container_addresses = addresses_of(container);
-  const bool is_own_address = host == container.name || base::contains(container_addresses, host);
+  const bool is_own_address =
+      host == container.name || std::ranges::contains(container_addresses, host);
   if (has_host_network(container) || is_own_address) return container_ports;
 
   const auto published = published_ports(container);

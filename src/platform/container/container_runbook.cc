@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_runbook.h"
 
-#include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "plan/secret_arguments.h"
@@ -13,6 +12,8 @@
 #include "platform/container/engine.h"
 #include "platform/container/mac_addresses.h"
 #include "platform/platform.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -42,7 +43,8 @@ void add_jq_edits(const std::string& path, const Json& from, const Json& to, Lin
       add_jq_edits(path_of(key), from[key], value, edits);
   } else if (path == R"(.["Env"])") {
     auto removed = from.items();
-    std::erase_if(removed, [&](const Json& entry) { return base::contains(to.items(), entry); });
+    std::erase_if(removed,
+                  [&](const Json& entry) { return std::ranges::contains(to.items(), entry); });
     edits.push_back(path + " -= " + Json(removed).dump());
   } else {
     edits.push_back(path + " = " + to.dump());

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_spec.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "platform/container/container_names.h"
 
@@ -35,7 +34,7 @@ Json without_image_defaults(const Json& config, const Json& image) {
   const auto image_environment = image["Env"].items();
   const auto hostname_entry = "HOSTNAME=" + config["Hostname"].text();  // added by Podman
   for (const auto& entry : config["Env"].items()) {
-    const bool is_image_default = base::contains(image_environment, entry);
+    const bool is_image_default = std::ranges::contains(image_environment, entry);
     if (!is_image_default && entry.text() != hostname_entry) environment.push(entry);
   }
   result.set("Env", environment);

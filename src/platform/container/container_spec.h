@@ -21,9 +21,9 @@ struct ContainerSpec {
 };
 
 struct CopyOptions {
-  std::string image;         // image name or ID of the copy
-  std::string image_id;      // ID of `image`
-  base::Json defaults = {};  // default configuration of the image ("Config")
+  std::string image = {};     // image name or ID of the copy
+  std::string image_id = {};  // ID of `image`
+  base::Json defaults = {};   // default configuration of the image ("Config")
   // The IP addresses to request for the copy, keyed by network name. Used when the container
   // runtime does not report whether the original container's addresses are static.
   std::map<std::string, std::string> addresses = {};

@@ -76,8 +76,7 @@ class SocketEngine final : public Engine {
     if (status / 100 == 2 || status == kNotModified) return std::move(response.body);
     const auto message = parse_error_message(response.body);
     // Podman returns 500 while it removes a container.
-    const bool is_missing =
-        status == kNotFound || message.find("no such container") != std::string::npos;
+    const bool is_missing = status == kNotFound || message.contains("no such container");
     const auto code = is_missing          ? ErrorCode::not_found
                       : status / 100 == 4 ? ErrorCode::refused
                                           : ErrorCode::io;

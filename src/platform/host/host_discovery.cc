@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/host_discovery.h"
 
-#include "base/contains.h"
 #include "base/injected.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -14,6 +13,7 @@
 #include "platform/hosts.h"
 #include "platform/machine.h"
 
+#include <algorithm>
 #include <regex>
 
 #include <fmt/core.h>
@@ -56,7 +56,7 @@ std::vector<plan::Address> listening_addresses(const DiscoveredProcess& server,
     for (const auto& listener : server.listens) {
       const plan::Address address{listener.is_wildcard() ? wildcard_host : listener.host,
                                   listener.port};
-      if (!base::contains(result, address)) result.push_back(address);
+      if (!std::ranges::contains(result, address)) result.push_back(address);
     }
   }
   return result;
@@ -113,9 +113,9 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
   std::smatch match;
   if (!std::regex_search(unit["ExecStart"], match, command))
     return Error(ErrorCode::not_found, "no systemd unit found");
-  model.is_retired = unit["DropInPaths"].find(kRetiredDropIn) != std::string::npos;
+  model.is_retired = unit["DropInPaths"].contains(kRetiredDropIn);
   // If ExecStart uses variables, keep the command of `model`, which probably has the same values.
-  if (match.str(1).find('$') == std::string::npos) model.command = base::split(match.str(1), ' ');
+  if (!match.str(1).contains('$')) model.command = base::split(match.str(1), ' ');
   return model;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/host_executor.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"

@@ -25,9 +25,7 @@ struct JournalEntry {
   // These functions only match messages from systemd. Source: systemd src/core/{job,unit}.c
   bool begins(std::string_view text) const { return is_from_systemd && message.starts_with(text); }
 
-  bool has(std::string_view text) const {
-    return is_from_systemd && message.find(text) != std::string::npos;
-  }
+  bool has(std::string_view text) const { return is_from_systemd && message.contains(text); }
 
   bool is_start() const { return begins("Starting ") || begins("Started "); }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The part of HostExecutor that uploads, installs and activates releases.
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "platform/host/host_executor.h"
 #include "platform/version_line.h"
+
+#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -35,11 +36,11 @@ std::uint64_t parse_number(const std::string& text) {
 }  // namespace
 
 Result<void> check_release_name(const std::string& version) {
-  const bool is_valid = !version.empty() && version.front() != '.' &&
-                        std::all_of(version.begin(), version.end(), [](char c) {
-                          return std::isalnum(static_cast<unsigned char>(c)) ||
-                                 std::string_view("._-+").find(c) != std::string_view::npos;
-                        });
+  const bool is_valid =
+      !version.empty() && version.front() != '.' &&
+      std::all_of(version.begin(), version.end(), [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) || std::string_view("._-+").contains(c);
+      });
   if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
   return {};
 }
@@ -126,7 +127,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
   }
 
   const auto target = binary_file(release.version);
-  const auto staged = base::contains(before.releases, release.version)
+  const auto staged = std::ranges::contains(before.releases, release.version)
                           ? TRY(run_script({"digest", target.string()}))
                           : HostResponse();
   // Once the release is staged, its original file is no longer needed.
@@ -184,7 +185,7 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
     }
     if (sent || sent.error().code == ErrorCode::timeout)
       continue;  // some of the data may have arrived
-    if (sent.error().what.find("No space left") != std::string::npos) {
+    if (sent.error().what.contains("No space left")) {
       const base::CleanupScope cleanup;
       static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
     }

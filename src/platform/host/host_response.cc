@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/host_response.h"
 
-#include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "net/listeners.h"
@@ -127,7 +126,7 @@ Facts read_facts(const HostResponse& response, const plan::fs::path& dir) {
   for (const auto& line : response.values("listener")) {
     const auto listener = parse_listener(line);
     all_ports.insert(listener.port);
-    if (base::contains(sockets, listener.inode)) server_ports.insert(listener.port);
+    if (std::ranges::contains(sockets, listener.inode)) server_ports.insert(listener.port);
   }
   facts.busy_ports.assign(all_ports.begin(), all_ports.end());
 
@@ -169,7 +168,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
     for (const auto& line : response.values("listener")) {
       const auto listener = parse_listener(line);
       server.busy_ports.insert(listener.port);
-      if (!base::contains(sockets, listener.inode)) continue;
+      if (!std::ranges::contains(sockets, listener.inode)) continue;
       server.listens.push_back(
           {net::parse_hex_address(line.substr(0, line.find(':'))), listener.port});
     }

@@ -142,7 +142,7 @@ class HostRunbook final : public Runbook {
 
   // If the server runs as a different user, root must not trust its files, such as the config and
   // the PID file.
-  bool has_other_user() const { return spec().launcher.find("setpriv") != std::string::npos; }
+  bool has_other_user() const { return spec().launcher.contains("setpriv"); }
 
   // Unlike as_root(), also uses sudo for a user unit.
   std::string sudo(const std::string& command) const {
@@ -206,7 +206,7 @@ class HostRunbook final : public Runbook {
     const auto line = arguments();
     Lines values;
     Lines reads;
-    for (int number = 1; line.find(secret_variable(number)) != std::string::npos; ++number) {
+    for (int number = 1; line.contains(secret_variable(number)); ++number) {
       values.push_back(secret_variable(number));
       reads.push_back(fmt::format("IFS= read -r SECRET_{}", number));
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/script_call.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -10,6 +9,7 @@
 #include "platform/last_output.h"
 #include "platform/sudo.h"
 
+#include <algorithm>
 #include <array>
 
 #include <fmt/core.h>
@@ -82,8 +82,9 @@ constexpr std::string_view kFencedLine = "natsctl-fenced\n";
 
 bool needs_lease(const std::vector<std::string>& arguments) {
   const auto changes = [](const std::string& verb) {
-    return !base::contains(kCachedVerbs, verb) && !base::contains(kPolledVerbs, verb) &&
-           !base::contains(kUnfencedVerbs, verb);
+    return !std::ranges::contains(kCachedVerbs, verb) &&
+           !std::ranges::contains(kPolledVerbs, verb) &&
+           !std::ranges::contains(kUnfencedVerbs, verb);
   };
   if (arguments.front() != "all") return changes(arguments.front());
   for (std::size_t at = 1; at < arguments.size(); at += std::stoul(arguments[at]) + 1) {
@@ -169,8 +170,7 @@ Result<base::CommandResult> run_host_command(net::Transport& transport,
   base::CommandResult result;
   const auto attempt = [&](const Fence* fence) -> Result<bool> {
     result = TRY(invoke_script(transport, invocation, fence, command_options));
-    return result.output.find(kFirstLine) != std::string::npos ||
-           !result.output.ends_with(kFencedLine);
+    return result.output.contains(kFirstLine) || !result.output.ends_with(kFencedLine);
   };
   if (needs_lease(arguments)) {
     TRY(change_under_lease(transport.host(), spec.dir, attempt));
@@ -178,7 +178,7 @@ Result<base::CommandResult> run_host_command(net::Transport& transport,
     TRY(attempt(nullptr));
   }
 
-  if (!result.ok() && result.output.find(kFirstLine) == std::string::npos) {
+  if (!result.ok() && !result.output.contains(kFirstLine)) {
     // The script has not started, so with sudo, that has refused to run it.
     if (spec.sudo && result.status != kRefusedStatus) result.status = kNeedsRootStatus;
     return host_error(transport.host(), spec, result);
@@ -209,8 +209,8 @@ Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
 
   for (std::size_t i = 0; i < verbs.size(); ++i) {
     const auto& name = verbs[i].front();
-    if (!base::contains(kCachedVerbs, name)) {
-      if (!base::contains(kPolledVerbs, name)) invalidate_cached_facts(spec);
+    if (!std::ranges::contains(kCachedVerbs, name)) {
+      if (!std::ranges::contains(kPolledVerbs, name)) invalidate_cached_facts(spec);
     } else if (parts) {
       cache_response(
           spec, cache_key(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
@@ -232,9 +232,7 @@ Error host_error(const std::string& host,
   auto output_text = std::string(base::trim(result.errors));
   const auto* get_root = spec.sudo ? "grant access as shown in examples/ssh-systemd/sudoers"
                                    : "use --sudo, or `sudo: true` in the plan's executor";
-  const auto has = [&](std::string_view text) {
-    return output_text.find(text) != std::string::npos;
-  };
+  const auto has = [&](std::string_view text) { return output_text.contains(text); };
 
   auto code = ErrorCode::io;
   std::string remedy;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/systemd_unit.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "platform/audit.h"
 #include "platform/host/process_audit.h"
@@ -43,17 +42,13 @@ const findings::Kind kEnvironmentChanges(
                     "file. A password or address in the config may therefore change on restart. "
                     "natsctl shows only the variable names because the values may be secret."});
 
-bool contains(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
-
 void check_state(AuditReport& report, const SystemdUnit& unit) {
   const auto& state = unit["LoadState"];
   if (state == "not-found") {
     report.add(kPlanMismatch,
                fmt::format("There is no systemd unit {}.", unit.name),
                "Check executor.service in the plan.");
-  } else if (state == "masked" || contains(unit["UnitFileState"], "masked")) {
+  } else if (state == "masked" || unit["UnitFileState"].contains("masked")) {
     report.add(
         kUnitUnusable, "The unit is masked.", fmt::format("Run `{}`.", unit.command("unmask")));
   } else if (state.empty()) {
@@ -92,8 +87,8 @@ std::optional<base::nanoseconds> parse_timespan(std::string text) {
 void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
   const auto& stop = unit["ExecStop"];
   const bool stops_by_signal = stop.empty();
-  const bool starts_lame_duck = stops_by_signal ? unit["KillSignal"] == "12"
-                                                : contains(stop, "USR2") || contains(stop, "ldm");
+  const bool starts_lame_duck =
+      stops_by_signal ? unit["KillSignal"] == "12" : stop.contains("USR2") || stop.contains("ldm");
   if (!starts_lame_duck && stops_by_signal) {
     report.add(kAbruptStop,
                "The unit's KillSignal is not SIGUSR2.",
@@ -203,7 +198,7 @@ void check_running_context(AuditReport& report, const SystemdUnit& unit) {
     if (group != unit["GroupId"]) report_change("Group", group, unit["GroupId"]);
     const auto next_groups = fmt::format(" {} {} ", group, unit["GroupIds"]);
     for (const auto& id : base::split(unit.running_context.attribute("groups"), ',')) {
-      if (!id.empty() && !contains(next_groups, " " + id + " "))
+      if (!id.empty() && !next_groups.contains(" " + id + " "))
         report_change("SupplementaryGroups", id, unit["GroupIds"]);
     }
   }
@@ -237,7 +232,7 @@ std::string take_value(std::string_view& text, char end) {
     if (c == '\\' && quote != '\'' && !text.empty()) {
       c = take();
       if (c == '\n') continue;
-      if (quote && !contains("\"\\`$", {&c, 1})) value += '\\';
+      if (quote && !std::string_view("\"\\`$").contains(c)) value += '\\';
     }
     value += c;
   }
@@ -277,7 +272,7 @@ bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
       "(MEMORY|CPU|IO)_PRESSURE_(WATCH|WRITE)|"
       "(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY");
   const auto& inherited = unit.inherited_variables;
-  return std::regex_match(name, automatic) || base::contains(inherited, name);
+  return std::regex_match(name, automatic) || std::ranges::contains(inherited, name);
 }
 
 // Reports environment variables that a restart would change. The config may refer to any of them,

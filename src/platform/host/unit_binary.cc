@@ -174,7 +174,7 @@ findings::Findings audit_unit_binary(const UnitBinary& binary,
         "Upgrade all of these units in one run, or give each its own binary.");
   }
 
-  if (binary.link.empty() && !installed.empty() && binary.path.find(installed) != std::string::npos)
+  if (binary.link.empty() && !installed.empty() && binary.path.contains(installed))
     report.add(
         kVersionedPath,
         fmt::format("The path of the unit's binary, {}, contains a version number.", binary.path),

@@ -89,7 +89,7 @@ std::vector<std::string> ApiProxy::pinned_command() {
   const std::lock_guard guard(mutex_);
   auto words = kubectl_command(spec_);
   const auto where = location_.value_or(Location());
-  if (where.server.empty() || where.server.find('@') != std::string::npos) return words;
+  if (where.server.empty() || where.server.contains('@')) return words;
   words.insert(words.end(), {"--server", where.server});
   if (!where.tls_server_name.empty())
     words.insert(words.end(), {"--tls-server-name", where.tls_server_name});

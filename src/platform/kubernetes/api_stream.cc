@@ -80,8 +80,8 @@ Result<ApiStream> ApiStream::open(base::Descriptor api,
   const auto status = line.substr(line.find(' ') + 1);
   if (status.starts_with("101")) return ApiStream(std::move(api), upgrade);
   // The API server explains a denial with a Status object, and a gateway does not.
-  const bool is_denied = status.starts_with("403") &&
-                         base::lower(head).find("content-type: application/json") != head.npos;
+  const bool is_denied =
+      status.starts_with("403") && base::lower(head).contains("content-type: application/json");
   return Error(is_denied ? ErrorCode::invalid : ErrorCode::protocol, "HTTP status " + status);
 }
 

@@ -26,8 +26,7 @@ constexpr auto kPreemptionGracePeriod = std::chrono::seconds(3);
 // Source: kubernetes pkg/scheduler/framework/plugins/noderesources/fit.go
 bool needs_capacity(const StatefulSet& set, const Pod& pod) {
   return pod.reason == "Unschedulable" && pod.revision == set.revision &&
-         (pod.message.find("Insufficient ") != std::string::npos ||
-          pod.message.find("Too many pods") != std::string::npos);
+         (pod.message.contains("Insufficient ") || pod.message.contains("Too many pods"));
 }
 
 // Repeats the StatefulSet controller's create request as a dry run. FailedCreate Events have the
@@ -86,7 +85,7 @@ std::string BlockedMemberWatch::update(Kubectl& kubectl,
   next_check_ = now + kBlockedCheckInterval;
 
   if (is_missing) rejection_ = find_creation_error(kubectl, set, member.name);
-  if (!is_missing || rejection_.find("exceeded quota") != std::string::npos) {
+  if (!is_missing || rejection_.contains("exceeded quota")) {
     if (const auto deleted = preempt_own_pods(kubectl, set, member.name); !deleted)
       base::log::warn("cannot make room for {}: {}", member.name, deleted.error().what);
   }

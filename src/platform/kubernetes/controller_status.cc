@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/controller_status.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "plan/image_reference.h"
 
@@ -100,7 +99,8 @@ base::Json to_annotations(const ControllerStatus& status) {
 }
 
 bool is_outdated(const StatefulSet& set, const Pod& pod) {
-  return pod.revision != set.revision || base::contains(outdated_containers(set), pod.container_id);
+  return pod.revision != set.revision ||
+         std::ranges::contains(outdated_containers(set), pod.container_id);
 }
 
 }  // namespace platform

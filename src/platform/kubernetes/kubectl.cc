@@ -83,7 +83,7 @@ Error api_error(const net::HttpResponse& response) {
   if (response.status < HttpStatus::server_error) return {ErrorCode::refused, text};
 
   // kubectl reports its own failures as plain text.
-  const auto has = [&](const char* part) { return text.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return text.contains(part); };
   if (has("getting credentials")) {
     return {ErrorCode::refused,
             text + "; sign in with a kubectl command such as `kubectl version`, and try again"};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/kubernetes_discovery.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "net/reachability.h"
 #include "plan/image_reference.h"
@@ -13,6 +12,7 @@
 #include "platform/kubernetes/trial_run.h"
 #include "platform/version_line.h"
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/core.h>
@@ -87,7 +87,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
       listens.push_back({host, static_cast<int>(port["containerPort"].integer())});
   }
   const plan::Address default_monitor{host, kDefaultMonitorPort};
-  if (!base::contains(listens, default_monitor)) listens.push_back(default_monitor);
+  if (!std::ranges::contains(listens, default_monitor)) listens.push_back(default_monitor);
 
   // Use the template, so that the config is read as it will be at the next start.
   const auto& next = container_in(set.object["spec"]["template"]["spec"], spec.container);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/kubernetes_executor.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/lease_check.h"
@@ -28,6 +27,7 @@
 #include "platform/last_output.h"
 #include "platform/version_line.h"
 
+#include <algorithm>
 #include <mutex>
 
 #include <fmt/core.h>
@@ -63,17 +63,17 @@ constexpr int kMaxPodErrorLines = 15;
 // Returns whether the output is the error message that the kubelet sends instead of a deleted log.
 // Source: kubernetes pkg/kubelet/kuberuntime/kuberuntime_container.go, GetContainerLogs
 bool is_log_deleted(const std::string& output) {
-  return output.find("unable to retrieve container logs for") != std::string::npos ||
+  return output.contains("unable to retrieve container logs for") ||
          output.starts_with("rpc error:");
 }
 
 // These functions classify the error of a command in a container.
 bool is_file_missing(const Error& error) {
-  return error.what.find("No such file") != std::string::npos;
+  return error.what.contains("No such file");
 }
 
 bool is_command_missing(const Error& error) {
-  return error.what.find("executable file") != std::string::npos;
+  return error.what.contains("executable file");
 }
 
 // If the current image is pinned by digest, the new image must be pinned too.
@@ -115,8 +115,9 @@ std::vector<int> KubernetesExecutor::open_ports(const Pod& pod) {
   if (monitored_ == server) probed.monitor = {};
   auto ports = net::reachable_ports(probed);
   if (monitored_ == server) ports.push_back(node_.monitor.port);
-  if (base::contains(ports, node_.monitor.port)) monitored_ = server;
-  accepts_clients_until_ = base::contains(ports, node_.client.port) ? now + kMaxPortAge : now;
+  if (std::ranges::contains(ports, node_.monitor.port)) monitored_ = server;
+  accepts_clients_until_ =
+      std::ranges::contains(ports, node_.client.port) ? now + kMaxPortAge : now;
   return ports;
 }
 
@@ -740,7 +741,7 @@ Result<findings::Findings> KubernetesExecutor::audit(const ConfigSummary& config
   PodAuditContext audit_context;
   audit_context.pods = TRY(client_.find_pods(stateful_set));
   audit_context.is_reachable =
-      server_pod && base::contains(open_ports(*server_pod), node_.client.port);
+      server_pod && std::ranges::contains(open_ports(*server_pod), node_.client.port);
   audit_context.config = config;
   return audit_pod(stateful_set, server_pod, node_, audit_context);
 }

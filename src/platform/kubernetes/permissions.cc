@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/permissions.h"
 
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -23,10 +22,9 @@ void add_permissions(std::vector<Permission>& all,
                      const std::vector<std::string>& verbs) {
   for (const auto& verb : verbs) {
     // A Role cannot restrict these verbs to a name.
-    const bool has_name =
-        verb != "list" && (verb != "create" || resource.find('/') != std::string::npos);
+    const bool has_name = verb != "list" && (verb != "create" || resource.contains('/'));
     const Permission permission{verb, resource, has_name ? name : ""};
-    if (!base::contains(all, permission)) all.push_back(permission);
+    if (!std::ranges::contains(all, permission)) all.push_back(permission);
   }
 }
 

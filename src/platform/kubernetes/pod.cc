@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/pod.h"
 
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -66,7 +65,7 @@ void read_failure(Pod& pod, const Json& status) {
 bool starts_lame_duck(const Json& hook) {
   const auto arguments = hook["exec"]["command"].texts();
   return std::any_of(arguments.begin(), arguments.end(), [](const std::string& word) {
-    return word.find("ldm") != std::string::npos || word.find("USR2") != std::string::npos;
+    return word.contains("ldm") || word.contains("USR2");
   });
 }
 
@@ -139,13 +138,13 @@ bool is_image_error(const Pod& pod) {
                                                     "ErrImageNeverPull",
                                                     "ImageInspectError",
                                                     "RegistryUnavailable"};
-  return base::contains(kReasons, pod.reason);
+  return std::ranges::contains(kReasons, pod.reason);
 }
 
 bool is_starting(const Pod& pod) {
   static const std::vector<std::string> kReasons = {
       "Pending", "Init", "PodInitializing", "ContainerCreating"};
-  return !pod.exited && base::contains(kReasons, pod.reason);
+  return !pod.exited && std::ranges::contains(kReasons, pod.reason);
 }
 
 StatefulSet read_stateful_set(const Json& object, const std::string& container) {

@@ -90,8 +90,8 @@ const Json& template_of(const StatefulSet& set) {
 // Source: nats-server server/monitor.go, HandleHealthz
 bool requires_current_jetstream(const Json& probe) {
   const auto path = probe["httpGet"]["path"].text();
-  return path.starts_with("/healthz") && path.find("js-enabled") == std::string::npos &&
-         path.find("js-server-only") == std::string::npos;
+  return path.starts_with("/healthz") && !path.contains("js-enabled") &&
+         !path.contains("js-server-only");
 }
 
 std::chrono::seconds probe_timeout(const Json& probe) {
@@ -133,7 +133,7 @@ void check_prestop_pid_file(AuditReport& report,
   const auto name = plan::fs::path(file).filename().string();
   const auto command = container["command"].dump() + container["args"].dump();
   if (file.empty() || !config.pid_file || plan::fs::path(*config.pid_file).filename() == name ||
-      command.find(name) != std::string::npos)
+      command.contains(name))
     return;
   report.add(kPreStopFails,
              fmt::format("The preStop hook reads {}, but the server does not write it.", file),

@@ -97,7 +97,7 @@ Result<std::string> wait_for_connection(ApiStream& api, base::Time deadline) {
     auto frame = TRY(receive_frame(api, deadline));
     if (frame.kind == kDataStream && !frame.payload.empty()) return std::move(frame.payload);
     if (frame.kind == kErrorStream) {
-      if (base::lower(frame.payload).find("connection refused") != std::string::npos)
+      if (base::lower(frame.payload).contains("connection refused"))
         return Error(ErrorCode::refused, "connection refused");
       return Error(ErrorCode::io, frame.payload.empty() ? "connection closed" : frame.payload);
     }

@@ -139,9 +139,8 @@ Result<void> StatefulSetClient::change_set(const ChangeOfSet& change) {
   return change_under_lease(name(), {}, [&](const Fence* lease) -> Result<bool> {
     bool has_lease = true;
     TRY(patch_set([&](const StatefulSet& stateful_set) -> Result<Change> {
-      has_lease =
-          lease == nullptr ||
-          stored_record(stateful_set, kRunAnnotation).text.find(lease->mark) != std::string::npos;
+      has_lease = lease == nullptr ||
+                  stored_record(stateful_set, kRunAnnotation).text.contains(lease->mark);
       return has_lease ? change(stateful_set) : Change();
     }));
     return has_lease;

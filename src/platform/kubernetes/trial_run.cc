@@ -57,8 +57,7 @@ Result<Json> create_trial(Kubectl& kubectl, const Json& pod) {
 
 // Source: kubernetes staging/src/k8s.io/apiserver/pkg/admission/plugin/resourcequota/controller.go
 bool lacks_quota(const Error& error) {
-  return error.code == ErrorCode::protocol ||
-         error.what.find("exceeded quota") != std::string::npos;
+  return error.code == ErrorCode::protocol || error.what.contains("exceeded quota");
 }
 
 Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::Time deadline) {
@@ -162,8 +161,7 @@ bool make_trial_more_realistic(Trial& trial) {
 
 // Source: kubernetes staging/src/k8s.io/apiserver/pkg/admission/plugin, webhook and policy
 bool is_denied_by_policy(const Error& error) {
-  return error.what.find("denied the request") != std::string::npos ||
-         error.what.find("denied request") != std::string::npos;
+  return error.what.contains("denied the request") || error.what.contains("denied request");
 }
 
 // Marks a policy denial as inconclusive if the policy would admit a server Pod. It may require

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"
 #include "tests/support/findings.h"
+
+#include <algorithm>
 
 #include <doctest/doctest.h>
 
@@ -51,12 +52,13 @@ std::string config_of(const Words& names, std::size_t index, const Words& option
       "cluster {{ name: demo, listen: 127.0.0.1:{}, routes: [{}]{} }}\n{}include common.conf\n",
       names[index],
       4222 + index,
-      base::contains(options, "unmonitored") ? ""
-                                             : fmt::format("http: 127.0.0.1:{}\n", 8222 + index),
+      std::ranges::contains(options, "unmonitored")
+          ? ""
+          : fmt::format("http: 127.0.0.1:{}\n", 8222 + index),
       6222 + index,
       base::join(routes, ", "),
-      base::contains(options, "no-advertise") ? ", no_advertise: true" : "",
-      base::contains(options, "jetstream")
+      std::ranges::contains(options, "no-advertise") ? ", no_advertise: true" : "",
+      std::ranges::contains(options, "jetstream")
           ? "jetstream { store_dir: /var/lib/nats/" + names[index] + " }\n"
           : "");
 }
@@ -72,7 +74,7 @@ std::string option(const Words& words, const std::string& key, const std::string
 
 void Scenario::create_cluster(const Words& words) {
   const auto names = base::split(words.at(1), ',');
-  const bool has_jetstream = base::contains(words, "jetstream");
+  const bool has_jetstream = std::ranges::contains(words, "jetstream");
   const Binary from{option(words, "from", "2.14.4")};
   const Binary to{option(words, "to", "2.14.5"), option(words, "defect")};
   first_version_ = from.version;
@@ -98,10 +100,11 @@ void Scenario::create_cluster(const Words& words) {
         names[i],
         4222 + i,
         6222 + i,
-        base::contains(words, "unmonitored") ? ""
-                                             : fmt::format("monitor: 127.0.0.1:{}, ", 8222 + i));
+        std::ranges::contains(words, "unmonitored")
+            ? ""
+            : fmt::format("monitor: 127.0.0.1:{}, ", 8222 + i));
   }
-  if (base::contains(words, "defaults"))
+  if (std::ranges::contains(words, "defaults"))
     plan = base::replace_all(plan, "gates: { stable_for: 500ms, timeout: 10s }", "");
   world().write_file("plan.yaml", plan);
   world().clock.wait(1min, {});

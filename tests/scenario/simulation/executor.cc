@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/wait.h"
 #include "platform/platform_table.h"
 #include "tests/scenario/simulation/simulation.h"
+
+#include <algorithm>
 
 namespace simulation {
 
@@ -265,7 +266,8 @@ std::unique_ptr<platform::Executor> Simulation::make_executor(const plan::Node& 
 
 platform::Installation Simulation::inspect_local_server(const plan::Address& listens) {
   for (const auto& [name, host] : world.hosts) {
-    if (!host.server || !base::contains(host.server->process.listens, listens.port)) continue;
+    if (!host.server || !std::ranges::contains(host.server->process.listens, listens.port))
+      continue;
     std::vector<plan::Address> listeners;
     for (const int port : host.server->process.listens)
       listeners.push_back({listens.host, port});

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/responses.h"
+
+#include <algorithm>
 
 namespace simulation {
 
@@ -33,7 +34,7 @@ Json change(World& world, const std::string& leader, std::function<void()> apply
 void place(World& world, FakeStream& stream, const std::string& avoided = {}) {
   for (const auto& peer : world.jetstream.peers) {
     if (std::ssize(stream.copies) < stream.replicas && peer != avoided &&
-        world.has_jetstream(peer) && !base::contains(stream.copies, peer)) {
+        world.has_jetstream(peer) && !std::ranges::contains(stream.copies, peer)) {
       if (stream.ends_at.contains(stream.leader))
         world.violations.push_back("I11: " + stream.name + " was copied from a damaged replica");
       stream.copies.push_back(peer);
@@ -92,7 +93,7 @@ Json call_stream(World& world, FakeStream& stream, const std::string& verb, cons
   }
   if (verb == "ACCOUNT.STREAM.MOVE.$G") {
     const auto is_free = [&](const auto& peer) {
-      return world.has_jetstream(peer) && !base::contains(stream.copies, peer);
+      return world.has_jetstream(peer) && !std::ranges::contains(stream.copies, peer);
     };
     if (std::ranges::none_of(world.jetstream.peers, is_free))
       return api_error(400, "no suitable peers for placement");

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "cluster/temp_node_access.h"
 #include "tests/scenario/simulation/responses.h"
+
+#include <algorithm>
 
 namespace simulation {
 
@@ -12,7 +13,7 @@ using base::Json;
 // Returns whether the server runs JetStream, but has no contact with the other servers.
 bool is_cut_off(const World& world, const Host& host) {
   return host.is_isolated && host.accepts_clients() && !host.server->has_disabled_jetstream &&
-         base::contains(world.jetstream.peers, host.name);
+         std::ranges::contains(world.jetstream.peers, host.name);
 }
 
 std::vector<const Server*> peers_of(const World& world, const Host& host) {
@@ -323,7 +324,7 @@ Json monitor(const World& world,
   if (endpoint == "accountz") {
     auto accounts = host.server->config.accounts();
     for (const auto& name : {std::string("$G"), host.server->varz.system_account}) {
-      if (!base::contains(accounts, name)) accounts.push_back(name);
+      if (!std::ranges::contains(accounts, name)) accounts.push_back(name);
     }
     response.set("system_account", host.server->varz.system_account);
     response.set("accounts", accounts);
@@ -333,7 +334,7 @@ Json monitor(const World& world,
     add_built_in_imports(matches, host, options);
     for (const auto& client : world.clients) {
       if (client.host == host.name && client.connection.kind != "Leafnode" &&
-          base::contains(client.connection.subscriptions_list, options["test"].text()))
+          std::ranges::contains(client.connection.subscriptions_list, options["test"].text()))
         matches.push(Json::object({{"subject", options["test"]}, {"cid", client.connection.cid}}));
     }
     for (const auto& [stream, count] : world.direct_gets)

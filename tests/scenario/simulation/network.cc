@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -7,6 +6,8 @@
 #include "rules/changes.h"
 #include "tests/scenario/simulation/responses.h"
 #include "tests/scenario/simulation/simulation.h"
+
+#include <algorithm>
 
 #include <sys/socket.h>
 
@@ -23,7 +24,8 @@ using base::Result;
 Result<Host*> listener_of(World& world, const plan::Address& address) {
   if (!world.reaches(nullptr)) return Error(ErrorCode::timeout, "killed");
   for (auto& [name, host] : world.hosts) {
-    if (!host.server || !base::contains(host.server->process.listens, address.port)) continue;
+    if (!host.server || !std::ranges::contains(host.server->process.listens, address.port))
+      continue;
     if (!host.ip.empty() && address.host != host.ip && !address.host.starts_with(name + "."))
       continue;
     if (host.is_unreachable) return Error(ErrorCode::timeout, "no route to host");

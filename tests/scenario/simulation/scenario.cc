@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/scenario/simulation/scenario.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "base/user_name.h"
@@ -10,6 +9,7 @@
 #include "cluster/restart_risks.h"
 #include "nats/version.h"
 
+#include <algorithm>
 #include <regex>
 
 #include <doctest/doctest.h>
@@ -221,8 +221,8 @@ void Scenario::check_stop(const Host& host) {
   check_quorum_without(host);
   const auto& peers = world().jetstream.peers;
   for (const auto& [name, other] : world().hosts) {
-    const bool is_member =
-        !other.is_temporary && other.is_in_plan && (peers.empty() || base::contains(peers, name));
+    const bool is_member = !other.is_temporary && other.is_in_plan &&
+                           (peers.empty() || std::ranges::contains(peers, name));
     if (is_member && (!other.accepts_clients() || other.is_isolated))
       world().violations.push_back(
           fmt::format("I1: {} is stopped while {} is down", host.name, name));
@@ -238,7 +238,7 @@ void Scenario::check_quorum_without(const Host& host) {
     const auto remaining = std::ranges::count_if(peers, [&](const std::string& peer) {
       return peer != host.name && world().has_jetstream(peer) && is_current(world().hosts.at(peer));
     });
-    if (base::contains(peers, host.name) && 2 * remaining <= std::ssize(peers))
+    if (std::ranges::contains(peers, host.name) && 2 * remaining <= std::ssize(peers))
       world().violations.push_back(
           fmt::format("I3: {} has no quorum without {}", group, host.name));
   };

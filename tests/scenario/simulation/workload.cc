@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The directives for clients, streams and consumers.
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"
@@ -114,22 +113,22 @@ bool change_traffic(World& world,
 
 void Scenario::add_client(const Words& words) {
   auto& client = world().clients.emplace_back();
-  client.connection = {.kind = base::contains(words, "leaf") ? "Leafnode" : "Client",
+  client.connection = {.kind = std::ranges::contains(words, "leaf") ? "Leafnode" : "Client",
                        .type = "nats",
                        .ip = "127.0.0.1",
                        .name = words.at(1),
                        .lang = option(words, "lang", "go"),
                        .version = "1.47.0",
                        .authorized_user = option(words, "user")};
-  if (base::contains(words, "numbered"))
+  if (std::ranges::contains(words, "numbered"))
     client.connection.name += std::to_string(world().clients.size());
   if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
   client.connection.account = option(words, "account");
   client.password = option(words, "password");
-  if (base::contains(words, "busy")) client.connection.out_msgs = 1000;
-  client.reconnects = !base::contains(words, "never-reconnects");
+  if (std::ranges::contains(words, "busy")) client.connection.out_msgs = 1000;
+  client.reconnects = !std::ranges::contains(words, "never-reconnects");
   client.reconnect_wait = *base::parse_duration(option(words, "reconnect-wait", "200ms"));
-  if (base::contains(words, "pinned")) client.only_server = option(words, "on");
+  if (std::ranges::contains(words, "pinned")) client.only_server = option(words, "on");
   const auto is_chosen = [on = option(words, "on")](const auto& host) {
     return on.empty() ? host.second.accepts_clients() : host.first == on;
   };
@@ -177,7 +176,7 @@ void Scenario::add_stream(const Words& words) {
   if (const auto account = option(words, "account"); !account.empty())
     world().accounts[stream.name] = account;
   if (stream.settings.allow_direct) world().direct_gets[stream.name] = 0;
-  if (base::contains(words, "unhealthy")) world().unhealthy_stream = stream.name;
+  if (std::ranges::contains(words, "unhealthy")) world().unhealthy_stream = stream.name;
   const auto removed = std::stoul(option(words, "removed", "0"));
   stream.first += removed;
   stream.last += removed;
@@ -219,7 +218,8 @@ bool Scenario::change_workload(const Words& words) {
   } else if (words[0] == "scale") {
     stream->copies = base::split(option(words, "on"), ',');
     replicas_[stream->name] = stream->replicas = static_cast<int>(stream->copies.size());
-    if (!base::contains(stream->copies, stream->leader)) stream->leader = stream->copies.front();
+    if (!std::ranges::contains(stream->copies, stream->leader))
+      stream->leader = stream->copies.front();
   } else if (words[0] == "delete" || words[0] == "strand") {
     if (words[0] == "strand") world().stranded_streams.push_back(stream->name);
     streams.erase(stream);

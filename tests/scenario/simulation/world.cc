@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/scenario/simulation/world.h"
 
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -11,6 +10,7 @@
 #include "nats/config_parser.h"
 #include "nats/version.h"
 
+#include <algorithm>
 #include <fstream>
 
 namespace simulation {
@@ -319,7 +319,7 @@ void World::reconnect(Client& client, const std::string& previous) {
     std::vector<Host*> candidates;
     for (auto& [name, host] : hosts) {
       if (host.accepts_clients() && (client.only_server.empty() || client.only_server == name) &&
-          !base::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
+          !std::ranges::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
         candidates.push_back(&host);
     }
     if (candidates.empty()) return reconnect(client, previous);
@@ -334,7 +334,7 @@ void World::reconnect(Client& client, const std::string& previous) {
 bool World::has_jetstream(const std::string& name) const {
   const auto& host = hosts.at(name);
   return host.is_in_cluster() && host.accepts_clients() && !host.server->has_disabled_jetstream &&
-         base::contains(jetstream.peers, name);
+         std::ranges::contains(jetstream.peers, name);
 }
 
 std::string World::successor(const std::vector<std::string>& peers,
@@ -357,7 +357,7 @@ void World::elect_leaders() {
   const auto elect =
       [&](const std::string& group, const std::vector<std::string>& peers, std::string& leader) {
         const auto can_lead = [&](const std::string& name) {
-          return base::contains(peers, name) && has_jetstream(name);
+          return std::ranges::contains(peers, name) && has_jetstream(name);
         };
         const auto next = successor(peers, leader);
         if (next.empty()) return leader.clear();

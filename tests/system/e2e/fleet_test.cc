@@ -19,7 +19,7 @@ std::string row_of_plan(const e2e::CommandOutput& result, const std::string& pla
 }
 
 bool has_cell(const std::string& row, const std::string& text) {
-  return row.find("  " + text) != std::string::npos;
+  return row.contains("  " + text);
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ TEST_SUITE("e2e: fleets") {
     REQUIRE(clusters.size() == 2);
     CHECK(clusters[0]["cluster"].text() == healthy.varz("A")["cluster"]["name"].text());
     CHECK(clusters[0]["exit_code"].integer() == 0);
-    CHECK(clusters[1]["error"].text().find("no.yaml") != std::string::npos);
+    CHECK(clusters[1]["error"].text().contains("no.yaml"));
   }
 
   TEST_CASE("runs on two clusters of the same name share a state directory at the same time") {

@@ -113,8 +113,8 @@ class ManualCluster {
   // Follows the advice for a server that has left the meta group and has stopped.
   void remove_routes_to(const std::string& gone) const {
     const auto status = wait_for("remove the route");
-    CHECK(status.find("Start") == std::string::npos);
-    CHECK(status.find("offline") == std::string::npos);
+    CHECK(!status.contains("Start"));
+    CHECK(!status.contains("offline"));
     for (const auto& name : names_)
       edit(name, route_to(gone), "");
     natsctl({"reload"});
@@ -127,7 +127,7 @@ class ManualCluster {
     const auto is_shown = [&] {
       const auto result = testbed.natsctl({"status", url()});
       status = base::replace_all(result.text, "\n", " ");
-      return status.find(text) != std::string::npos && (result.exit_code == 0) == text.empty();
+      return status.contains(text) && (result.exit_code == 0) == text.empty();
     };
     REQUIRE_NOTHROW(support::eventually("status says: " + text, is_shown, timeout));
     return status;
@@ -202,7 +202,7 @@ TEST_SUITE("remedies") {
       cluster.wait_for(name == "D" ? "(4 peers)" : "(5 peers)");
     }
     rename("A", "A", "new-A");
-    CHECK(cluster.wait_for("restore each old server_name", 90s).find("Wait") == std::string::npos);
+    CHECK(!cluster.wait_for("restore each old server_name", 90s).contains("Wait"));
 
     for (const auto& name : kThreeServers)
       rename(name, "new-" + name, name);
@@ -237,7 +237,7 @@ TEST_SUITE("remedies") {
       cluster.edit(name, "routes: [ ", "routes: [ " + cluster.route_to("A"));
       cluster.signal(name, SIGHUP);
     }
-    if (cluster.wait_for("(6 peers)").find("has 2 leaders") == std::string::npos)
+    if (!cluster.wait_for("(6 peers)").contains("has 2 leaders"))
       return support::skip(
           "the two groups were in different terms, so one leader has stepped down");
     CHECK(support::finds(cluster.testbed.natsctl({"check", cluster.url()}).text,
@@ -268,7 +268,7 @@ TEST_SUITE("remedies") {
     client.api("CONSUMER.CREATE.JOBS.W", *base::Json::parse(R"({"stream_name": "JOBS", "config":
         {"durable_name": "W", "ack_policy": "explicit", "deliver_policy": "new"}})"));
     const auto status = cluster.wait_for("No server runs consumer $G/JOBS/W");
-    CHECK(status.find("catching up") == std::string::npos);
+    CHECK(!status.contains("catching up"));
 
     client.api("CONSUMER.DELETE.JOBS.W");
     cluster.expect_healthy_with_orders();
@@ -308,7 +308,7 @@ TEST_SUITE("remedies") {
     cluster.stop("E");
     cluster.start("E");
     cluster.expect_healthy_with_orders();
-    CHECK(cluster.wait_for("").find("(4 peers)") != std::string::npos);
+    CHECK(cluster.wait_for("").contains("(4 peers)"));
   }
 
   TEST_CASE("the meta group regains its quorum when the servers that are down are started") {
@@ -373,7 +373,7 @@ TEST_SUITE("remedies") {
       }
       cluster.start(name);
     }
-    CHECK(cluster.wait_for("$G/ORDERS/W has no leader").find("Wait") == std::string::npos);
+    CHECK(!cluster.wait_for("$G/ORDERS/W has no leader").contains("Wait"));
 
     recreate_consumer(client, "ORDERS");
     cluster.expect_healthy_with_orders();

@@ -40,8 +40,8 @@ struct KilledRunWithHook {
 TEST_SUITE("e2e: the target of a run") {
   TEST_CASE_FIXTURE(KilledRunWithHook, "a resumed hook gets the run's profile and a new token") {
     const auto stored = base::read_or_empty(target_file());
-    CHECK(stored.find("staging") != std::string::npos);
-    CHECK(stored.find("secret") == std::string::npos);
+    CHECK(stored.contains("staging"));
+    CHECK(!stored.contains("secret"));
 
     const support::ScopedVariable profile("AWS_PROFILE", "production");
     const support::ScopedVariable token("API_TOKEN", "second-secret");

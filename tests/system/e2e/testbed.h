@@ -36,22 +36,22 @@ struct TestbedOptions {
   support::Release from = support::Release::broker();
   support::Release to = support::Release::broker_next();
   Routes routes = Routes::all_to_all;
-  std::string users;                  // authorization block of every config
-  std::string cluster;                // additional lines of the cluster block
-  bool jetstream = false;             // enabled on the members
-  std::string plan;                   // additional lines of both plans
-  std::vector<std::string> accepted;  // policy.accept of both plans
+  std::string users = {};                  // authorization block of every config
+  std::string cluster = {};                // additional lines of the cluster block
+  bool jetstream = false;                  // enabled on the members
+  std::string plan = {};                   // additional lines of both plans
+  std::vector<std::string> accepted = {};  // policy.accept of both plans
   std::string gate_timeout = "30s";
   std::string stable_for = "500ms";
-  std::string grace = "1s";  // lame duck grace period
-  std::string temp_binary;   // binary of the temporary node; empty: that of the release
-  bool monitored = true;     // false: no server has an HTTP port
+  std::string grace = "1s";      // lame duck grace period
+  std::string temp_binary = {};  // binary of the temporary node; empty: that of the release
+  bool monitored = true;         // false: no server has an HTTP port
   // Cluster of each member; clusters are connected by gateways. A member without a cluster is a
   // leaf node server of the first cluster, with its own JetStream domain; `users` must then define
   // a system account, which servers with both kinds of connections require, and an account APP with
   // a user app. Empty: a single cluster.
-  std::map<std::string, std::string> clusters;
-  std::string gateways;  // additional lines of each gateway block
+  std::map<std::string, std::string> clusters = {};
+  std::string gateways = {};  // additional lines of each gateway block
 };
 
 // What a process has used, together with the child processes that it has waited for.

@@ -19,7 +19,7 @@ struct Sources {
   // Returns the output as one line, because CMake wraps its messages.
   base::CommandResult fetch(const std::string& options = "") const {
     const auto script = dir.file("fetch.cmake",
-                                 "cmake_minimum_required(VERSION 3.25)\ninclude(" +
+                                 "cmake_minimum_required(VERSION 4.4)\ninclude(" +
                                      support::in_project("cmake/fetch_source.cmake") +
                                      ")\nfetch_source(file DEBIAN pool/a_9.orig.tar.xz " + sum +
                                      " UPSTREAM file://" + (dir / "upstream/a").string() + " " +

@@ -2,7 +2,6 @@
 
 // What a user meets right after the installation: the version, completions, man pages, and a host
 // that lacks ssh or kubectl.
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/process.h"
@@ -10,6 +9,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
+#include <algorithm>
 #include <regex>
 
 #include <doctest/doctest.h>
@@ -96,9 +96,10 @@ TEST_SUITE("installed program") {
           Words{"20261124-071530-demo-5c0f1e"});
     const auto risks = completions({"upgrade", "--accept", ""});
     const auto findings = completions({"explain", ""});
-    CHECK(base::contains(findings, risks.front()));
+    CHECK(std::ranges::contains(findings, risks.front()));
     CHECK(risks.size() < findings.size());
-    CHECK(base::contains(completions({"upgrade", "--accept", "first,"}), "first," + risks.front()));
+    CHECK(std::ranges::contains(completions({"upgrade", "--accept", "first,"}),
+                                "first," + risks.front()));
   }
 
   TEST_CASE_FIXTURE(BareHost, "each command has a man page with all its options") {

@@ -55,13 +55,29 @@ TEST_SUITE("install: scripts") {
   }
 
   TEST_CASE_FIXTURE(ScriptFixture, "without apt, install-packages lists all missing dependencies") {
-    CHECK_FALSE(succeeds(R"(ln -s $(type -P bash dirname id sed cmake) bin
+    CHECK_FALSE(succeeds(R"(ln -s $(type -P bash dirname id sed cmake g++) bin
         PATH=$PWD/bin "$PROJECT/.ci/install-packages" build)"));
     CAPTURE(output);
     CHECK(has("ninja"));
     CHECK(has("yaml-cpp/yaml.h"));
     CHECK_FALSE(has("cmake"));
     CHECK_FALSE(has("ccache"));
+  }
+
+  TEST_CASE_FIXTURE(ScriptFixture, "install-packages names a tool that is too old") {
+    const auto is_refused = [&](const std::string& version) {
+      CHECK_FALSE(succeeds("printf '#!/bin/sh\\necho cmake version " + version + R"(' >cmake
+          install cmake bin; ln -sf $(type -P bash dirname id sed g++) tools
+          PATH=$PWD/bin:$PWD/tools "$PROJECT/.ci/install-packages" build)"));
+      CHECK_MESSAGE(has("cmake 4.4 or later") != has("ninja"), output);
+      return has("cmake 4.4 or later");
+    };
+    std::filesystem::create_directory(dir / "tools");
+    CHECK(is_refused("3.25.1"));
+    CHECK(is_refused("4.3.9"));
+    CHECK_FALSE(is_refused("4.4.0"));
+    CHECK_FALSE(is_refused("4.10.0"));
+    CHECK_FALSE(is_refused("5.0.0"));
   }
 
   TEST_CASE_FIXTURE(

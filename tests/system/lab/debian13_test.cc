@@ -78,7 +78,7 @@ TEST_SUITE("lab: Debian 13") {
     terminal.expect("Password for sudo");
     terminal.type("open sesame\n");
     CHECK_MESSAGE(terminal.wait() == 0, terminal.output());
-    CHECK(terminal.output().find("sesame") == std::string::npos);
+    CHECK(!terminal.output().contains("sesame"));
     CHECK(version() == "nats-server: v" + release.version + "\n");
   }
 

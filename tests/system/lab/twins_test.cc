@@ -173,7 +173,7 @@ TEST_SUITE("lab: twin clusters") {
       sed s/n1/n2/ new.conf >n2.conf; cp new.conf n1.conf
       natsctl reload plan.yaml --config '{node}.conf' --yes)");
     CHECK_MESSAGE(reloaded.exit_code == 0, reloaded.text);
-    CHECK(own_config().find("max_payload") != std::string::npos);
+    CHECK(own_config().contains("max_payload"));
     check_versions(support::new_server().version);
   }
 }

@@ -2,7 +2,6 @@
 #include "checks/host_checks.h"
 
 #include "actions/common/server.h"
-#include "base/contains.h"
 #include "base/files.h"
 #include "checks/cluster_checks.h"
 #include "platform/platform.h"
@@ -12,6 +11,7 @@
 #include "tests/support/wire.h"
 #include "tests/unit/checks/check_fixture.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 
@@ -32,8 +32,9 @@ TEST_SUITE("checks: hosts") {
     node.executor = {.type = "docker", .container = "b", .socket = before.dir / "no-engine.sock"};
     before.executors["B"] = platform::make_executor(node);
     auto found = before.findings();
-    std::erase_if(
-        found, [&](const findings::Finding& finding) { return base::contains(healthy, finding); });
+    std::erase_if(found, [&](const findings::Finding& finding) {
+      return std::ranges::contains(healthy, finding);
+    });
     CHECK(problem_ids(found) == Ids{"host-unreachable"});
     CHECK(findings::with_id(found, "host-unreachable").size() == 1);
     CHECK(support::finds(found, "host-unreachable", "B"));

@@ -45,7 +45,7 @@ TEST_SUITE("checks: the next start") {
     install("2.14.5");
     CHECK(find_problem() == std::string());
     install("2.12.15");
-    CHECK(find_problem().find("replaced with 2.12.15") != std::string::npos);
+    CHECK(find_problem().contains("replaced with 2.12.15"));
   }
 
   TEST_CASE_FIXTURE(UpgradedServer, "a Pod template that was reverted fails the verification") {
@@ -55,6 +55,6 @@ TEST_SUITE("checks: the next start") {
     executor->state.next_image = "nats:2.14.5";
     CHECK(find_problem() == std::string());
     executor->state.next_image = "nats:2.12.15";
-    CHECK(find_problem().find("nats:2.12.15") != std::string::npos);
+    CHECK(find_problem().contains("nats:2.12.15"));
   }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/link_watch.h"
 
-#include "base/contains.h"
 #include "tests/support/fake_cluster.h"
+
+#include <algorithm>
 
 #include <doctest/doctest.h>
 
@@ -20,7 +21,7 @@ struct LinkFixture {
     for (auto& [node, sample] : now.nodes) {
       sample.varz->gateway = *base::Json::parse(R"({"gateways": [{"name": "west"}]})");
       sample.gatewayz = nats::Gatewayz{.name = "demo"};
-      if (base::contains(connected, node)) sample.gatewayz->outbound["west"] = "W-1";
+      if (std::ranges::contains(connected, node)) sample.gatewayz->outbound["west"] = "W-1";
     }
     return watch.observe(now);
   }
@@ -30,7 +31,7 @@ struct LinkFixture {
     for (auto& [node, sample] : now.nodes) {
       sample.varz->cluster.name = "store";
       sample.varz->leaf = *base::Json::parse(R"({"remotes": [{}]})");
-      sample.varz->leafnodes = base::contains(connected, node) ? 1 : 0;
+      sample.varz->leafnodes = std::ranges::contains(connected, node) ? 1 : 0;
     }
     return watch.observe(now);
   }

@@ -32,7 +32,7 @@ TEST_SUITE("config: real servers") {
         CHECK(find_rejection(release, warned + "\n") == std::string());
         const auto rejection = find_rejection(release, warned + "\nprot: 1\n");
         CHECK(rejection.ends_with(R"(unknown field "prot")"));
-        CHECK(rejection.find("invalid use") == std::string::npos);
+        CHECK(!rejection.contains("invalid use"));
       }
     }
     const auto newest = support::Release::real("2.15");

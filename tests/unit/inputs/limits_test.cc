@@ -24,7 +24,7 @@ namespace limits = base::limits;
 void expect_limit(const std::string& error, const std::string& file, const limits::Limit& limit) {
   CAPTURE(error.substr(0, 500));
   CHECK(error.starts_with(file + ":"));
-  CHECK(error.find(limit.text()) != std::string::npos);
+  CHECK(error.contains(limit.text()));
 }
 
 template <class T>

@@ -283,7 +283,7 @@ TEST_SUITE("inputs: options and keys") {
       for (const auto& error :
            {shown(plan::read_server_url(url)), shown(plan::read_mirror_url(url))}) {
         CHECK(error.starts_with("error: "));
-        CHECK(error.find("s3cret") == std::string::npos);
+        CHECK(!error.contains("s3cret"));
       }
     }
   }

@@ -156,7 +156,7 @@ TEST_SUITE("inputs: saved forms") {
       CAPTURE(kind.name);
       const auto clean = kind.read(dir.file(kind.name, kind.text));
       REQUIRE_MESSAGE(clean, error_of(clean));
-      CHECK(clean->find(kind.expected) != std::string::npos);
+      CHECK(clean->contains(kind.expected));
       for (int round = 0; round < 50; ++round) {
         const auto bytes = in_random_form(kind.text, random);
         CAPTURE(base::quoted(bytes));

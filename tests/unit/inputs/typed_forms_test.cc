@@ -28,9 +28,7 @@ std::string typed_plan(const std::string& rest) {
   const auto file = dir.file(
       "p",
       "apiVersion: natsctl/v1\nkind: ClusterPlan\n" +
-          std::string(rest.find("nodes:\n") == std::string::npos ? "discover: { ssh: h1 }\n"
-                                                                 : "\n") +
-          rest);
+          std::string(!rest.contains("nodes:\n") ? "discover: { ssh: h1 }\n" : "\n") + rest);
   base::Problems problems;
   const auto read = plan::read_plan_file(file, plan::NamedFiles::unchecked, problems, environment);
   return base::replace_all(
@@ -119,7 +117,7 @@ TEST_SUITE("inputs: typed forms") {
       CHECK_MESSAGE(problems.starts_with(error), problems);
       CHECK(std::ranges::count(problems, '\n') == 1);
     }
-    CHECK(plan_test::read(",").problems.find("unexpected character") != std::string::npos);
+    CHECK(plan_test::read(",").problems.contains("unexpected character"));
   }
 
   TEST_CASE("a saved plan keeps characters that would be typing mistakes") {

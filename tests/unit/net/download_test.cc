@@ -81,14 +81,14 @@ TEST_SUITE("net: proxies") {
     const ScriptedProxy proxy({ScriptedProxy::Exchange{"\5\1\0"s, "\5\377"}});
     const auto file = download_through(fmt::format("socks5h://127.0.0.1:{}", proxy.port()));
     REQUIRE_FALSE(file);
-    CHECK(file.error().what.find("needs other credentials") != std::string::npos);
+    CHECK(file.error().what.contains("needs other credentials"));
   }
 
   TEST_CASE("a proxy that expects TLS gets no password in plain text") {
     const auto file =
         download_through(fmt::format("https://ann:hunter2@127.0.0.1:{}", support::free_port()));
     REQUIRE_FALSE(file);
-    CHECK(file.error().what.find("uses https://") != std::string::npos);
-    CHECK(file.error().what.find("hunter2") == std::string::npos);
+    CHECK(file.error().what.contains("uses https://"));
+    CHECK(!file.error().what.contains("hunter2"));
   }
 }

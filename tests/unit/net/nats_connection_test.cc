@@ -80,7 +80,7 @@ TEST_SUITE("net: NATS connections") {
     const auto first = net::NatsConnection::open(real.settings);
     REQUIRE(first);
     const auto error = real.find_error();
-    CHECK_MESSAGE(error.find("active connections exceeded") != std::string::npos, error);
+    CHECK_MESSAGE(error.contains("active connections exceeded"), error);
   }
 
   TEST_CASE("the reason is also reported if the server closes the connection right after INFO") {
@@ -90,7 +90,7 @@ TEST_SUITE("net: NATS connections") {
     for (int attempt = 0; attempt < 100; ++attempt) {  // the refusal races with the client's writes
       real.settings.is_unbuffered = attempt % 2 == 0;
       const auto error = real.find_error();
-      REQUIRE_MESSAGE(error.find("maximum connections exceeded") != std::string::npos, error);
+      REQUIRE_MESSAGE(error.contains("maximum connections exceeded"), error);
     }
   }
 
@@ -104,11 +104,9 @@ TEST_SUITE("net: NATS connections") {
       REQUIRE(connection);
       return (*connection)->request(subject, "", 2s).error().what;
     };
-    CHECK(error_of("mute", "orders.new").find(R"(Violation for Publish to "orders.new")") !=
-          std::string::npos);
-    CHECK(error_of("deaf", "orders.new").find("Violation for Subscription to") !=
-          std::string::npos);
-    CHECK(error_of("mute", "other").find("Violation") == std::string::npos);
+    CHECK(error_of("mute", "orders.new").contains(R"(Violation for Publish to "orders.new")"));
+    CHECK(error_of("deaf", "orders.new").contains("Violation for Subscription to"));
+    CHECK(!error_of("mute", "other").contains("Violation"));
   }
 
   TEST_CASE("publishing to a frozen server fails once its buffers are full") {
@@ -134,7 +132,7 @@ TEST_SUITE("net: NATS connections") {
     real.settings.servers = {fmt::format("tls://127.0.0.1:{}", real.server.port())};
     CHECK(real.find_error() == std::string());
     real.settings.auth.ca = other.file();
-    CHECK(real.find_error().find("TLS handshake failed") != std::string::npos);
+    CHECK(real.find_error().contains("TLS handshake failed"));
     real.settings.auth.ca = of_system.file();
     CHECK(real.find_error() == std::string());
   }
@@ -186,8 +184,8 @@ TEST_SUITE("net: NATS connections") {
       real.use_context(fmt::format(R"("{}": "data:;base64,c2VzYW1l")", name));
       const auto error = real.find_error();
       CAPTURE(error);
-      CHECK(error.find("`" + name + "`") != std::string::npos);
-      CHECK(error.find("c2VzYW1l") == std::string::npos);
+      CHECK(error.contains("`" + name + "`"));
+      CHECK(!error.contains("c2VzYW1l"));
     }
   }
 }

@@ -71,9 +71,8 @@ struct LoginFixture : GuardedServer, TimedVault {
 
   std::size_t rejections() const {
     const auto lines = base::split(server.log(), '\n');
-    return static_cast<std::size_t>(std::ranges::count_if(lines, [](const auto& line) {
-      return line.find("authentication error") != std::string::npos;
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        lines, [](const auto& line) { return line.contains("authentication error"); }));
   }
 };
 

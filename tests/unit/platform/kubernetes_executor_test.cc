@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/json.h"
@@ -18,6 +17,7 @@
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 
+#include <algorithm>
 #include <csignal>
 #include <stop_token>
 
@@ -796,7 +796,7 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.is_old_pod_listed());
     CHECK(host.next_server() != id);
     CHECK(std::chrono::steady_clock::now() - requested >= std::chrono::seconds(10));
-    CHECK(base::contains(host.events(), "PodForceDeleted"));
+    CHECK(std::ranges::contains(host.events(), "PodForceDeleted"));
   }
 
   TEST_CASE("a Pod is not force-deleted unless that is known to be safe") {
@@ -826,7 +826,7 @@ TEST_SUITE("platform: kubernetes executor") {
       REQUIRE(::kill(pid, SIGSTOP) == 0);
     }
     CHECK(host.next_server() != id);
-    CHECK_FALSE(base::contains(host.events(), "PodForceDeleted"));
+    CHECK_FALSE(std::ranges::contains(host.events(), "PodForceDeleted"));
   }
 
   TEST_CASE("killing the server of a terminating Pod waits for the kubelet") {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/pod.h"
 
-#include "base/contains.h"
 #include "base/files.h"
 #include "base/injected.h"
 #include "base/text.h"
@@ -17,6 +16,8 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/findings.h"
 #include "tests/unit/platform/audit_findings.h"
+
+#include <algorithm>
 
 #include <doctest/doctest.h>
 
@@ -270,7 +271,7 @@ TEST_SUITE("platform: pods") {
     const auto needs = [](const Json& set, const platform::Permission& permission) {
       auto member = node();
       member.config = "/etc/nats-config/nats.conf";
-      return base::contains(platform::member_permissions(set_of(set), member), permission);
+      return std::ranges::contains(platform::member_permissions(set_of(set), member), permission);
     };
     const auto plain = recorded("statefulset");
     const auto with = [&](const std::string& key, const Json& value) {

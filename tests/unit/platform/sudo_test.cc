@@ -47,8 +47,7 @@ TEST_SUITE("platform: sudo") {
     CHECK(password_after("sudo-rs: Maximum 3 incorrect authentication attempts") == "sesame");
     CHECK(password_after("sudo: Authentication failed, try again.\n"
                          "sudo: Authentication required but not attempted\n") == "sesame");
-    CHECK(
-        password_after("sudo: I'm sorry deploy. I'm afraid I can't do that").find("grant access") !=
-        std::string::npos);
+    CHECK(password_after("sudo: I'm sorry deploy. I'm afraid I can't do that")
+              .contains("grant access"));
   }
 }

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/contains.h"
 #include "run/recovery_options.h"
 #include "tests/unit/run/runner_fixture.h"
 
@@ -50,7 +49,8 @@ void hold_after(RunnerFixture& fixture,
                                  step,
                                  results = std::move(results),
                                  next = std::size_t{0}](const base::Command&) mutable {
-    const bool is_due = base::contains(fixture.started_steps(), step) && next < results.size();
+    const bool is_due =
+        std::ranges::contains(fixture.started_steps(), step) && next < results.size();
     return is_due ? results[next++] : CommandOutcome(base::CommandResult{1, ""});
   };
 }
@@ -171,7 +171,7 @@ TEST_SUITE("run: approvals and holds") {
       if (!nodes_with<run::HoldEnded>(fixture).empty()) fixture.failing_gates = {"B/wait"};
     };
     CHECK(fixture.upgrade().reason == Reason::step_failed);
-    CHECK_FALSE(base::contains(fixture.started_steps(), "B/move-clients"));
+    CHECK_FALSE(std::ranges::contains(fixture.started_steps(), "B/move-clients"));
   }
 
   TEST_CASE("a node in progress, a recovery and a rollback are never held") {

@@ -36,9 +36,9 @@ TEST_CASE("the history keeps the newest entries and the last upgrade") {
     document = run::with_history_entry(document, numbered_change(number));
   const auto lines = base::split(base::trim(document), '\n');
   REQUIRE(lines.size() == run::kMaxHistoryEntries);
-  CHECK(lines.front().find("run-0") != std::string::npos);
-  CHECK(lines[1].find("run-32") != std::string::npos);
-  CHECK(lines.back().find("run-50") != std::string::npos);
+  CHECK(lines.front().contains("run-0"));
+  CHECK(lines[1].contains("run-32"));
+  CHECK(lines.back().contains("run-50"));
 }
 
 TEST_CASE("the history stays small, however large the changes are") {
@@ -49,8 +49,8 @@ TEST_CASE("the history stays small, however large the changes are") {
     document = run::with_history_entry(document, entry);
   }
   CHECK(document.size() <= run::kMaxHistoryBytes);
-  CHECK(document.find("run-0") != std::string::npos);
-  CHECK(document.find("run-29") != std::string::npos);
+  CHECK(document.contains("run-0"));
+  CHECK(document.contains("run-29"));
 }
 
 TEST_CASE("a damaged line is dropped, and the entry of a newer natsctl is kept") {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/control_request.h"
 
-#include "base/contains.h"
 #include "tests/unit/run/runner_fixture.h"
 
 #include <algorithm>
@@ -158,7 +157,7 @@ TEST_CASE("a node that fails a later check is kept by an abort and drained by a 
   CHECK(fixture.handle_request(ControlRequest::abort).reason == Reason::aborted);
   CHECK(fixture.servers["A"].starts == std::map<std::string, int>{{"2.0", 1}});
   CHECK(fixture.handle_request(ControlRequest::rollback).reason == Reason::rolled_back);
-  CHECK(base::contains(fixture.started_steps(), "recover/A/move-clients"));
+  CHECK(std::ranges::contains(fixture.started_steps(), "recover/A/move-clients"));
   check_as_before(fixture);
 }
 

@@ -3,7 +3,6 @@
 // Every stop of a run names the commands that lead on, and they work (I25).
 #include "run/recovery_options.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "run/control_request.h"
 #include "tests/unit/run/runner_fixture.h"
@@ -44,7 +43,7 @@ std::function<void(RunnerFixture&)> upgrade_with(std::function<void(RunnerFixtur
 
 void request_after_a(RunnerFixture& fixture, ControlRequest request) {
   fixture.options.pending_request = [&fixture, request]() -> std::optional<run::RequestReceived> {
-    if (!base::contains(fixture.started_steps(), "A/restart-node")) return std::nullopt;
+    if (!std::ranges::contains(fixture.started_steps(), "A/restart-node")) return std::nullopt;
     return run::RequestReceived{request, true, "bob@desk"};
   };
 }
@@ -167,8 +166,8 @@ Reason execute(RunnerFixture& fixture, const run::RecoveryOption& way) {
   fixture.options.deadline.reset();
   const auto words = base::split(way.command, ' ');
   if (way.purpose.ends_with("once fixed") || way.purpose == "To repair") repair(fixture);
-  if (base::contains(words, "--accept")) fixture.plan.policy.accept.add(words.back());
-  fixture.options.lease.take_over = base::contains(words, "--take-over");
+  if (std::ranges::contains(words, "--accept")) fixture.plan.policy.accept.add(words.back());
+  fixture.options.lease.take_over = std::ranges::contains(words, "--take-over");
   if (words.at(1) == "upgrade") return fixture.upgrade().reason;
   if (words.at(1) == "resume") return fixture.resume().reason;
   // A server that can run neither release has to be repaired in any case.

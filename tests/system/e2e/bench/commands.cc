@@ -2,7 +2,6 @@
 
 // `make bench SUITE=commands`: the time, CPU and memory of each command that users wait for. Each case
 // prints a table. docs/benchmarks.md describes the method and the environment variables.
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -14,6 +13,7 @@
 #include "tests/support/wire.h"
 #include "tests/system/e2e/bench/filled_cluster.h"
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <functional>
@@ -66,7 +66,7 @@ ClusterSize draw_size(unsigned servers_factor, unsigned data_factor) {
 
 bool is_selected(const std::string& command) {
   const auto only = base::environment_variable("COMMANDS");
-  return only.empty() || base::contains(base::split(only, ','), command);
+  return only.empty() || std::ranges::contains(base::split(only, ','), command);
 }
 
 // Runs the commands on one cluster, and prints a row for each.
@@ -133,7 +133,7 @@ class CommandTimer {
     base::WallTime began;
     Seconds longest{};
     for (const auto& event : *events) {
-      if (event.step.find("verify-content") == std::string::npos) continue;
+      if (!event.step.contains("verify-content")) continue;
       if (event.is<run::StepStarted>()) began = event.time;
       longest = std::max<Seconds>(longest, event.time - began);
     }

@@ -20,13 +20,9 @@ inline unsigned rounds() {
 // A row of a table.
 template <class Result>
 struct Method {
-  // GCC 12 crashes on a default initializer of `runs`.
-  Method(std::string its_name, Trial its_trial)
-      : name(std::move(its_name)), trial(std::move(its_trial)) {}
-
   std::string name;
   Trial trial;
-  std::vector<Result> runs;
+  std::vector<Result> runs = {};
 
   std::vector<double> sorted(auto figure) const {
     std::vector<double> values;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `make test-long SUITE=matrix`: upgrades and rollbacks between real releases. Writes docs/reference/compatibility.md.
-#include "base/contains.h"
 #include "base/environment.h"
 #include "base/text.h"
 #include "base/workers.h"
@@ -13,6 +12,7 @@
 #include "tests/support/replace_part.h"
 #include "tests/system/e2e/matrix/trial.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <thread>
@@ -148,7 +148,7 @@ TEST_CASE("upgrades and rollbacks between real releases do not disrupt applicati
   auto jobs = jobs_for(releases, mirror.url());
   const auto only = base::environment_variable("ONLY");
   std::erase_if(jobs, [&](const Job& job) {
-    return !only.empty() && !base::contains(base::split(only, ','), job.name);
+    return !only.empty() && !std::ranges::contains(base::split(only, ','), job.name);
   });
   const auto threads = support::number_from("JOBS", std::thread::hardware_concurrency());
   const auto results = base::map_concurrently(jobs, threads, [](const Job& job) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/e2e/matrix/trial.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "nats/version.h"
@@ -10,6 +9,7 @@
 #include "run/exit_code.h"
 #include "tests/system/e2e/testbed.h"
 
+#include <algorithm>
 #include <regex>
 #include <set>
 #include <stdexcept>
@@ -138,14 +138,14 @@ class Cluster {
       accepted_.add_all(row.accepted);
       load_->avoid(accepted_);
       // Its remedy asks for this time. Monitoring does not show when a log was compacted.
-      if (base::contains(row.accepted, "duplicate-messages"))
+      if (std::ranges::contains(row.accepted, "duplicate-messages"))
         std::this_thread::sleep_for(kTimeWithoutDuplicates);
       command.insert(command.end(), {"--accept", base::join(row.accepted, ",")});
       result = timed(command, row);
     }
     // A rollback inherits the acceptances of its upgrade.
     for (const auto& id : accepted_.entries) {
-      if (!base::contains(row.accepted, id) && result.has("accepted " + id))
+      if (!std::ranges::contains(row.accepted, id) && result.has("accepted " + id))
         row.accepted.push_back(id);
     }
     evaluate(row);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/faults/verify/invariants.h"
 
-#include "base/contains.h"
 #include "base/text.h"
 #include "probe/message_ledger.h"
 #include "run/exit_code.h"
@@ -377,7 +376,7 @@ findings::Findings few_leader_changes(const Timeline& timeline) {
 std::string new_lines(const std::string& text, const std::string& other) {
   const auto others = base::split(other, '\n');
   auto lines = base::split(text, '\n');
-  std::erase_if(lines, [&](const auto& line) { return base::contains(others, line); });
+  std::erase_if(lines, [&](const auto& line) { return std::ranges::contains(others, line); });
   return base::join(lines, ", ");
 }
 

@@ -3,7 +3,6 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
-#include "base/contains.h"
 #include "base/digest.h"
 #include "base/proc.h"
 #include "base/process.h"
@@ -330,7 +329,7 @@ std::string FakeCluster::setting(const std::string& name) const {
 }
 
 bool FakeCluster::allows(const std::string& verb, const std::string& resource) const {
-  return !base::contains(base::split(setting("denied"), '\n'), verb + " " + resource);
+  return !std::ranges::contains(base::split(setting("denied"), '\n'), verb + " " + resource);
 }
 
 void FakeCluster::end_all() {
