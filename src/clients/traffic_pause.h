@@ -11,7 +11,7 @@
 // A disconnected client loses the messages and acks in flight, and anything published until it
 // resubscribes, which takes about a millisecond on a local network. With regular traffic, the
 // reconnect fits between two messages. With random traffic, timing makes no difference.
-// Measurements: docs/benchmarks.md.
+// Measurements: tests/bench/README.md.
 namespace clients {
 
 // Returns the mean interval between the client's messages, counting a request and its response as

@@ -11,7 +11,7 @@ namespace playbook {
 
 namespace {
 
-// Measured with nats-server 2.10 to 2.15; see docs/benchmarks.md.
+// Measured with nats-server 2.10 to 2.15; see tests/bench/README.md.
 constexpr base::nanoseconds kRestartOfEmptyServer = std::chrono::seconds(1);
 constexpr base::nanoseconds kBatchInLameDuckMode = std::chrono::milliseconds(500);
 

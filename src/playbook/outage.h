@@ -9,7 +9,7 @@
 //
 // A server shuts JetStream down as soon as it enters lame duck mode. The outage therefore has three
 // parts: the time that lame duck mode needs for the remaining clients, the platform's time to
-// restart the server, and the recovery of the store. docs/benchmarks.md has the measurements.
+// restart the server, and the recovery of the store. tests/bench/README.md has the measurements.
 namespace playbook {
 
 // Client libraries wait this long for an ack by default. Up to here, an outage disrupts applications
