@@ -69,7 +69,8 @@ std::string short_digest(const Json& value) {
 Inputs read_inputs(const Json& spec,
                    const std::vector<ServerSource>& sources,
                    const std::string& access) {
-  const auto& container = platform::container_in(spec, platform::server_container(spec));
+  const auto server = platform::server_container(spec);
+  const auto& container = platform::container_in(spec, server);
   auto definition = Json::array();
   for (const auto* field : {"image", "command", "args", "env", "envFrom"})
     definition.push(container[field]);

@@ -127,8 +127,8 @@ bool Workload::has_reloader() const {
 bool is_crash_looping(const Pod& pod, base::WallTime now) {
   constexpr auto kShortRun = std::chrono::minutes(2);
   if (pod.ready || pod.terminating || pod.restarts < 2) return false;
-  const auto& status =
-      platform::container_status(pod.object, platform::server_container(pod.object["spec"]));
+  const auto server = platform::server_container(pod.object["spec"]);
+  const auto& status = platform::container_status(pod.object, server);
   const auto began = base::parse_time(status["lastState"]["terminated"]["startedAt"].text());
   const auto ended = base::parse_time(status["lastState"]["terminated"]["finishedAt"].text());
   const auto started = base::parse_time(pod.started_text);

@@ -104,7 +104,8 @@ struct SourceUse {
 };
 
 std::vector<SourceUse> uses_of_sources(const Json& spec) {
-  const auto& container = container_in(spec, server_container(spec));
+  const auto server = server_container(spec);
+  const auto& container = container_in(spec, server);
   std::vector<SourceUse> uses;
   for (const auto& volume : spec["volumes"].items()) {
     for (const auto& mount : container["volumeMounts"].items()) {
