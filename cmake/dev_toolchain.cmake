@@ -7,4 +7,7 @@ if(CLANG AND NOT DEFINED ENV{CXX})
   cmake_path(GET libgcc PARENT_PATH gcc)
   cmake_path(NORMAL_PATH gcc)
   set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc})
+  if(SANITIZE)  # uses the shared library
+    set(CMAKE_BUILD_RPATH ${gcc})
+  endif()
 endif()
