@@ -64,6 +64,7 @@ struct LogSummary {
   bool has_messages = false;
   bool is_stopping = false;
   std::string fatal_line;
+  std::string early_line;  // the last one that was printed before the first message
 };
 
 // Source: nats-server server/server.go, Shutdown and lameDuckMode; Go's runtime/panic.go.
@@ -78,6 +79,7 @@ LogSummary summarize_log(const std::string& log) {
     const auto notice = message_at_level(line, "INF");
     const bool is_last = notice == "Server Exiting..";
     if (pid_of_log_line(line) != 0) summary.has_messages = true;
+    if (!summary.has_messages && !base::trim(line).empty()) summary.early_line = base::trim(line);
     if (is_last || notice == "Initiating Shutdown..." ||
         notice.starts_with("Entering lame duck mode"))
       summary.is_stopping = true;
@@ -119,8 +121,12 @@ ServerExit classify_exit(const ExitEvidence& evidence) {
   // Go handles a fatal signal by printing a trace and exiting with 2.
   if (const auto signal = traced_signal(log.fatal_line); !signal.empty()) exit.status = signal;
   if (evidence.is_out_of_memory) exit.status = "out of memory";
-  exit.log = base::shortened(base::printable_line(base::redacted_output(log.fatal_line)),
-                             kMaxCrashLineBytes);
+  // A server that rejects its config exits before it has a logger. Source: nats-server main.go.
+  const bool has_failed_early = exit.cause == ExitCause::crash && evidence.status == 1 &&
+                                !log.has_messages && log.fatal_line.empty();
+  const auto& reason = has_failed_early ? log.early_line : log.fatal_line;
+  exit.log =
+      base::shortened(base::printable_line(base::redacted_output(reason)), kMaxCrashLineBytes);
   return exit;
 }
 

@@ -104,6 +104,14 @@ TEST_SUITE("platform: server exits") {
     CHECK(classify_exit({.log = start_line()}).cause == ExitCause::crash);
   }
 
+  TEST_CASE("a rejected config explains an exit, but the output of a wrapper script does not") {
+    const std::string rejection = R"(nats-server: a.conf:1:0: unknown field "max_paylod")";
+    CHECK(classify_exit({.status = 1, .log = "starting\n" + rejection + "\n\n"}) ==
+          ServerExit{ExitCause::crash, "exit code 1", rejection});
+    CHECK(classify_exit({.status = 1, .log = "starting\n" + start_line()}).log.empty());
+    CHECK(classify_exit({.status = 137, .log = "starting\n"}).log.empty());
+  }
+
   TEST_CASE("a panic is a crash even during a shutdown or before a reboot") {
     const auto log = info_line("Initiating Shutdown...") + "panic: nil map\n";
     CHECK(classify_exit({.was_asked_to_stop = true, .has_rebooted = true, .log = log}) ==
