@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -110,7 +111,8 @@ void add_mappings(Flows& flows, const std::string& account, const ConfigValue& b
   for (const auto& mapping : value_at(block, "mappings").fields()) {
     const auto& value = mapping.value;
     std::vector<Destination> destinations;
-    for (const auto& to : value.is(ConfigValue::Kind::list) ? value.items() : std::vector{value}) {
+    const bool is_list = value.is(ConfigValue::Kind::list);
+    for (const auto& to : is_list ? std::span(value.items()) : std::span(&value, 1)) {
       const auto percent = text_at(to, "weight");
       const auto weight = base::parse_int(percent.substr(0, percent.find('%')));
       destinations.push_back({text_at(to, "destination", to.as_text()),
