@@ -62,8 +62,15 @@ std::string ipv6_notation(const std::string& host) {
   return ::inet_pton(AF_INET, host.c_str(), &address) == 1 ? "::ffff:" + host : host;
 }
 
-// Returns the route addresses of all servers in a cluster, including excluded servers.
+bool temp_node_has(const rules::Change& change, const plan::Plan& plan) {
+  const auto release = release::release_of_temp(plan);
+  return release && change.is_in(release->version);
+}
+
+// Returns the route addresses of all servers in a cluster, including excluded servers. If connecting
+// at discovery would disable a configured route for good, the temporary node waits for the timer.
 Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
+  const bool connects_at_discovery = temp_node_has(rules::kRedialsDiscoveredRoute, plan);
   auto servers = plan.nodes_of_cluster(cluster);
   for (const auto& excluded : plan.excluded_nodes) {
     if (plan.cluster_of(excluded.name) == cluster) servers.push_back(&excluded);
@@ -72,7 +79,7 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   for (const auto* server : servers) {
     platform::add_routes(*server);
     const auto route = net::resolved(net::with_host_zone(server->route, server->executor));
-    routes.push_back({ipv6_notation(route.host), route.port});
+    routes.push_back({connects_at_discovery ? ipv6_notation(route.host) : route.host, route.port});
   }
   return routes;
 }
@@ -218,8 +225,7 @@ bool opens_with_system_account(const ServerConfig& config, const plan::Plan& pla
   if (is_open(config) || config.has_no_auth_user() ||
       std::ranges::any_of(config.accounts(), is_of_applications))
     return false;
-  const auto release = release::release_of_temp(plan);
-  return !release || !rules::kClosesGlobalAccount.is_in(release->version);
+  return !temp_node_has(rules::kClosesGlobalAccount, plan);
 }
 
 }  // namespace

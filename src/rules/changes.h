@@ -53,6 +53,13 @@ inline constexpr Change kLogsInvalidRequests{2, 11, 0};
 // From this version on, it also rejects them by default. Source: PR 7049.
 inline constexpr Change kStrictRequests{2, 12, 0};
 
+// ---- Routes
+
+// From this version on, a server dials a configured route again even if it first connected to that
+// peer under a discovered address. From 2.10 until then, it gives up at the next disconnect.
+// Source: server/route.go, routeStillValid; PR 8454, PR 8527; seen with 2.10.27, 2.12.15 and 2.14.5.
+inline constexpr Change kRedialsDiscoveredRoute{2, 14, 6};
+
 // ---- Elections
 
 // From this version on, Raft votes carry the current election term. Older servers send the previous

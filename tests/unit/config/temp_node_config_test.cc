@@ -14,6 +14,11 @@
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wire.h"
+
+#include <algorithm>
+#include <map>
+#include <ranges>
 
 #include <base/process.h>
 #include <doctest/doctest.h>
@@ -72,6 +77,41 @@ base::Result<config::ServerConfig> temp_config_beside(const std::string& address
   return config::ServerConfig(TRY(nats::parse_config(text, "temp.conf")));
 }
 
+support::ServerProcess start_temp_node(const support::Release& release,
+                                       const support::ServerProcess& a,
+                                       const support::ServerProcess& b) {
+  Derivation derive;
+  derive.configs("", "");
+  derive.plan.release.version = release.version;
+  derive.plan.nodes[0].route.port = a.cluster_port();
+  derive.plan.nodes[1].route.port = b.cluster_port();
+  auto& node = derive.plan.temp_node->node;
+  for (auto* address : {&node.client, &node.route, &node.monitor})
+    address->port = support::free_port();
+  const auto text =
+      config::write_temp_config(derive.plan, config::read_server_configs(derive.plan));
+  REQUIRE(text);
+  return support::ServerProcess({.release = release,
+                                 .name = "C",
+                                 .config = *text,
+                                 .monitored = true,
+                                 .port = node.client.port,
+                                 .monitor_port = node.monitor.port});
+}
+
+// Counts the peers that a server has dialed through its configured routes, with every connection.
+std::size_t count_configured_peers(const support::ServerProcess& server) {
+  const auto varz = support::http_get(server.monitor_port(), "/varz").json();
+  const auto pool_size = varz["cluster"]["pool_size"].integer();
+  const auto expected = pool_size + 1;  // with the system account's route, or the only one of 2.9
+  const auto routez = support::http_get(server.monitor_port(), "/routez").json();
+  std::map<std::string, int> connections;
+  for (const auto& route : routez["routes"].items()) {
+    if (route["is_configured"].boolean()) ++connections[route["remote_id"].text()];
+  }
+  return static_cast<std::size_t>(std::ranges::count(std::views::values(connections), expected));
+}
+
 const std::string kUsers =
     "authorization { users: [ {user: a, password: \"p w\"}, {user: b, password: x, "
     "permissions: {subscribe: [\"in.>\", \"q.* workers\"]}} ] }\n";
@@ -104,6 +144,7 @@ TEST_SUITE("config: temporary node config") {
     Derivation derive;
     derive.dir.file("users.conf", kUsers);
     derive.configs(kConfig, kConfig);
+    derive.plan.release.version = "2.15.1";
     const auto config = derive.made();
     CHECK(config.find("server_name")->as_text() == "C");
     CHECK(config.find("listen")->as_text() == "127.0.0.1:4444");
@@ -125,6 +166,34 @@ TEST_SUITE("config: temporary node config") {
     CHECK(config.find("tls")->find("key_file")->as_text() == "/etc/a.key");
     const auto member = config::read_server_config(derive.plan.nodes[0]);
     CHECK(config::access_differences(*member, config::ServerConfig(config)).empty());
+  }
+
+  TEST_CASE("the temporary node keeps dialing a member that it has once discovered") {
+    for (const auto& release : support::Release::installed()) {
+      CAPTURE(release.version);
+      support::ServerProcess a({.release = release, .clustered = true, .cluster_name = "demo"});
+      support::ServerProcess b({.release = release,
+                                .name = "B",
+                                .clustered = true,
+                                .cluster_name = "demo",
+                                .routes = {a.cluster_port()}});
+      const auto temp = start_temp_node(release, a, b);
+      const auto is_connected_to = [&](std::size_t members) {
+        support::eventually("the temporary node has dialed its routes",
+                            [&] { return count_configured_peers(temp) == members; });
+      };
+      is_connected_to(2);
+      b.stop();
+      is_connected_to(1);
+      b.start();  // A tells the temporary node about it
+      is_connected_to(2);
+
+      a.stop();
+      b.stop();
+      is_connected_to(0);
+      b.start();  // no server does
+      is_connected_to(1);
+    }
   }
 
   TEST_CASE("the temporary node has the member's gateways on its own port") {
