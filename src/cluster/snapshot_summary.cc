@@ -197,11 +197,14 @@ std::string describe_monitoring(const plan::Node& node) {
   return node.monitor ? node.monitor_url() : "the system account";
 }
 
-std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz) {
+bool has_other_name(const nats::Varz& varz, const std::string& node) {
   // The name of a server without a configured name is its ID.
+  return varz.server_name != node && varz.server_name != varz.server_id;
+}
+
+std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz) {
   const auto accepts = [&](const char* key) { return plan.policy.accepts_config_change(key); };
-  if (varz.server_name != node.name && varz.server_name != varz.server_id &&
-      !accepts("server_name")) {
+  if (has_other_name(varz, node.name) && !accepts("server_name")) {
     return fmt::format("{} responds as server '{}'", describe_monitoring(node), varz.server_name);
   }
 

@@ -22,6 +22,9 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot);
 // Describes how a node is monitored, e.g. "http://127.0.0.1:8222" or "the system account".
 std::string describe_monitoring(const plan::Node& node);
 
+// Returns whether `varz` comes from a server whose configured name is not `node`.
+bool has_other_name(const nats::Varz& varz, const std::string& node);
+
 // Checks that `varz` comes from the expected server. Describes how the name, cluster or client port
 // differs from the plan, or returns an empty string if they all match.
 std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/server_state.h"
 
+#include "cluster/snapshot_summary.h"
+
 namespace actions {
 
 ServerState server_state(const std::string& target,
@@ -12,9 +14,7 @@ ServerState server_state(const std::string& target,
   const bool has_same_pid = static_cast<std::uint64_t>(facts.running->id.pid) == before.server_pid;
   const auto* varz = sample != nullptr && sample->varz ? &*sample->varz : nullptr;
   // A proxy or a tunnel may lead to another server, whose response says nothing about this one.
-  // The name of a server without a configured name is its ID.
-  if (varz != nullptr && has_same_pid && varz->server_name != sample->node &&
-      varz->server_name != varz->server_id)
+  if (varz != nullptr && has_same_pid && cluster::has_other_name(*varz, sample->node))
     varz = nullptr;
   // Prefer the version recorded on the host, since a wrong binary may report any version.
   auto release = facts.running->release;
