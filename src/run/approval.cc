@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -45,6 +46,17 @@ std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
       node = step.node;
   }
   return state.approved.contains(node) ? std::string() : node;
+}
+
+// Returns whether `next` belongs to a member whose changes have not begun.
+bool begins_member(const Execution& run, const Step& next) {
+  const auto& state = run.state();
+  const auto is_touched = [&](const std::string& id) {
+    return state.phase_of(next.node) != NodePhase::pending && state.ever_touched.contains(id) &&
+           state.find(id)->type().changes();
+  };
+  return run.context.plan.is_member(next.node) &&
+         std::ranges::none_of(state.node_steps_through(next.id), is_touched);
 }
 
 std::string approval_question(const std::string& done, const Execution& run) {
@@ -176,6 +188,18 @@ bool is_on_trial(const RunState& state, const Step& step) {
   return false;
 }
 
+std::optional<Step> find_trial_before(const Execution& run, const Step& next) {
+  const auto& state = run.state();
+  const auto node = node_to_approve(state, run.context.plan);
+  if (node.empty() || !begins_member(run, next)) return std::nullopt;
+  for (const auto& step : std::views::reverse(state.steps.list)) {
+    if (step.node == node && step.action == playbook::kAnalyzeCanary &&
+        state.done.contains(step.id) && is_on_trial(state, step))
+      return step;
+  }
+  return std::nullopt;
+}
+
 Result<WaitResult> wait_for_approval_and_hold(Execution& run, const Step& next) {
   const auto& state = run.state();
   if (waits_before_first_step(state.steps)) {
@@ -188,13 +212,7 @@ Result<WaitResult> wait_for_approval_and_hold(Execution& run, const Step& next) 
     return is_first || retires ? wait_while_held(run, next) : WaitResult::at_once;
   }
 
-  const auto is_touched = [&](const std::string& id) {
-    return state.phase_of(next.node) != NodePhase::pending && state.ever_touched.contains(id) &&
-           state.find(id)->type().changes();
-  };
-  if (!run.context.plan.is_member(next.node) ||
-      std::ranges::any_of(state.node_steps_through(next.id), is_touched))
-    return WaitResult::at_once;
+  if (!begins_member(run, next)) return WaitResult::at_once;
   if (const auto done = node_to_approve(state, run.context.plan); !done.empty())
     return wait_for_approval(run, done, next);
   return wait_while_held(run, next);

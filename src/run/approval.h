@@ -20,6 +20,10 @@ bool waits_before_first_step(const playbook::Steps& steps);
 // the next member is changed.
 bool is_on_trial(const RunState& state, const playbook::Step& step);
 
+// If `next` has to wait for the approval of a member, returns the completed step that moves clients
+// to that member.
+std::optional<playbook::Step> find_trial_before(const Execution& run, const playbook::Step& next);
+
 // Waits for operator approval (--approve), and then for any hold to be released (--hold-while).
 // Waits only before a member's first change, so that no server is kept down (invariant I7), and is never
 // called during recovery or rollback. Leases are renewed while waiting. A signal, the deadline or a

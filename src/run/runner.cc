@@ -108,6 +108,11 @@ Result<Outcome> Runner::execute_steps() {
     if (TRY(update_node_order(step, now))) continue;
 
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
+    // Approvals may have been turned on since that step, and its clients may have left (I33).
+    if (const auto trial = find_trial_before(run_, step); trial && !executed_.contains(trial->id)) {
+      if (auto early = TRY(execute_or_handle_failure(*trial))) return *std::move(early);
+      continue;
+    }
     const auto waited = TRY(wait_for_approval_and_hold(run_, step));
     if (waited == WaitResult::stop_requested) return incidents_.interrupt();
     if (waited == WaitResult::after_waiting) continue;
