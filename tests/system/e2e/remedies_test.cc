@@ -184,6 +184,13 @@ void recreate_consumer(e2e::JetStreamClient& client, const std::string& stream) 
   client.make_consumer(stream, "W");
 }
 
+// Call only in support::in_own_network().
+bool firewall(const std::string& arguments) {
+  const auto result = base::run_command(
+      {.argv = {"/bin/sh", "-c", "PATH=$PATH:/usr/sbin iptables -w " + arguments}});
+  return result && result->ok();
+}
+
 }  // namespace
 
 TEST_SUITE("remedies") {
@@ -400,11 +407,6 @@ TEST_SUITE("remedies") {
 
   TEST_CASE("a route that carries nothing is reported until the firewall lets it through") {
     support::in_own_network([] {
-      const auto firewall = [](const std::string& arguments) {
-        const auto result = base::run_command(
-            {.argv = {"/bin/sh", "-c", "PATH=$PATH:/usr/sbin iptables -w " + arguments}});
-        return result && result->ok();
-      };
       if (!firewall("-L")) return support::skip("iptables is not available");
       const ManualCluster cluster(kThreeServers);
       cluster.start_group(kThreeServers);
@@ -414,6 +416,30 @@ TEST_SUITE("remedies") {
             fmt::format("-A INPUT -p tcp -j DROP --dport {}", cluster.testbed.route_port(name))));
       cluster.wait_for("although the route is open");
       REQUIRE(firewall("-F INPUT"));
+      cluster.expect_healthy_with_orders();
+    });
+  }
+
+  TEST_CASE("an incomplete route pool is filled when one of its servers restarts") {
+    support::in_own_network([] {
+      if (!firewall("-L")) return support::skip("iptables is not available");
+      const ManualCluster cluster(kThreeServers);
+      cluster.start_group({"A", "B"});
+      cluster.wait_until_healthy();
+      // B discovers D through A, and dials such a route only once. Two of four connections succeed.
+      const auto to_d =
+          fmt::format("-A INPUT -p tcp --syn --dport {} ", cluster.testbed.route_port("D"));
+      REQUIRE(firewall(to_d + "-m limit --limit 1/day --limit-burst 2 -j ACCEPT"));
+      REQUIRE(firewall(to_d + "-j REJECT --reject-with tcp-reset"));
+      cluster.configure({"D"}, {"A"});
+      cluster.start("D");
+      cluster.wait_for("of 3 route connections");
+      REQUIRE(firewall("-F INPUT"));
+      cluster.wait_for("restart one of the two servers");
+
+      cluster.stop("D");
+      cluster.start("D");
+      cluster.store_orders();
       cluster.expect_healthy_with_orders();
     });
   }
