@@ -68,7 +68,7 @@ bool temp_node_has(const rules::Change& change, const plan::Plan& plan) {
 }
 
 // Returns the route addresses of all servers in a cluster, including excluded servers. If connecting
-// at discovery would disable a configured route for good, the temporary node waits for the timer.
+// at discovery would permanently disable a configured route, the temporary node waits for the timer.
 Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   const bool connects_at_discovery = temp_node_has(rules::kRedialsDiscoveredRoute, plan);
   auto servers = plan.nodes_of_cluster(cluster);
