@@ -17,14 +17,18 @@
 
 namespace {
 
-// Two real servers without logins, as in "Upgrading a Cluster", and 20 clients that know only A.
+// Two real servers without logins, as in "Upgrading a Cluster", and clients that know only A.
 struct Tutorial {
+  // Of this many, a server above 1.2 times the mean has over two thirds, which an upgrade corrects.
+  static constexpr int kClients = 19;
+  static constexpr int kMaxPerServer = 12;  // 1.2 times the mean, rounded up
+
   explicit Tutorial(bool is_monitored) : testbed(options_for(is_monitored)) {
     testbed.change_plan("use: always", "use: auto");
     for (const auto* node : {"A", "B"})
       testbed.manual_start(node, support::Release::real("2.10").binary);
     support::eventually("A advertises B", [&] { return info("A").connect_urls.size() == 2; });
-    for (int i = 0; i < 20; ++i) {
+    for (int i = 0; i < kClients; ++i) {
       net::ConnectSettings settings;
       settings.servers = {url("A")};
       settings.name = "shop";
@@ -63,7 +67,7 @@ struct Tutorial {
     for (const std::string node : {"A", "B"}) {
       CHECK(info(node).version == support::Release::real("newest").version);
       const auto count = std::ranges::count(clients, url(node), &net::NatsConnection::server);
-      CHECK(count >= 8);
+      CHECK(count >= kClients - kMaxPerServer);
       counts.push_back(fmt::format("{} {}", node, count));
     }
     CHECK(result.has("Clients: " + base::join(counts, ", ")));

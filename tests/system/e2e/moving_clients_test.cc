@@ -20,7 +20,9 @@ using support::Release;
 
 namespace {
 
-constexpr int kClients = 60;
+// Clients reconnect at random, and an upgrade does not move a handful. From this many on, a server
+// above 1.2 times the mean always has more than a handful too many.
+constexpr int kClients = 150;
 
 TestbedOptions three_nodes(const Release& from, const Release& to) {
   TestbedOptions options;
@@ -115,7 +117,7 @@ struct Cluster {
 
 TEST_SUITE_BEGIN("e2e: moving clients");
 
-// Upgrades a cluster with sixty clients, and then rebalances them.
+// Upgrades a cluster with many clients, and then rebalances them.
 void upgrade_and_rebalance(const Release& from, const Release& to, const std::string& temp_node) {
   Cluster cluster(three_nodes(from, to));
   cluster.testbed.change_plan("use: always", "use: " + temp_node);
@@ -148,11 +150,11 @@ void upgrade_and_rebalance(const Release& from, const Release& to, const std::st
   CHECK(cluster.max_over_mean() <= 1.2);
 }
 
-TEST_CASE("sixty clients are rebalanced after an upgrade with a temporary node") {
+TEST_CASE("150 clients are rebalanced after an upgrade with a temporary node") {
   upgrade_and_rebalance(Release::real("2.10"), Release::real("newest"), "always");
 }
 
-TEST_CASE("slow: sixty clients are rebalanced after an upgrade of nats-brokers") {
+TEST_CASE("slow: 150 clients are rebalanced after an upgrade of nats-brokers") {
   upgrade_and_rebalance(Release::broker(), Release::broker_next(), "always");
 }
 

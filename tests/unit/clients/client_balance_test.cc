@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/client_balance.h"
 
+#include <algorithm>
+#include <vector>
+
 #include <doctest/doctest.h>
 
 using namespace clients;
@@ -11,6 +14,23 @@ TEST_SUITE("clients: client balance") {
     CHECK_FALSE(clients::is_worth_balancing({{"A", 34}, {"B", 37}, {"C", 19}}));
     CHECK(clients::is_worth_balancing({{"A", 8}, {"B", 3}}));
     CHECK(clients::is_worth_balancing({{"A", 45}, {"B", 45}, {"C", 0}}));
+  }
+
+  // The system tests with real clients rely on this, since those reconnect at random.
+  TEST_CASE("every imbalance is corrected with 19 clients on two servers, or 150 on three") {
+    std::vector<Load> loads;
+    for (int on_a = 0; on_a <= 19; ++on_a)
+      loads.push_back({{"A", on_a}, {"B", 19 - on_a}});
+    for (int on_a = 0; on_a <= 150; ++on_a) {
+      for (int on_b = 0; on_a + on_b <= 150; ++on_b)
+        loads.push_back({{"A", on_a}, {"B", on_b}, {"C", 150 - on_a - on_b}});
+    }
+    const auto is_left_uneven = [](const Load& load) {
+      return !excess(load).empty() && !is_worth_balancing(load);
+    };
+    CHECK(std::ranges::count_if(loads, is_left_uneven) == 0);
+    CHECK(is_left_uneven({{"A", 13}, {"B", 7}}));
+    CHECK(is_left_uneven({{"A", 26}, {"B", 23}, {"C", 11}}));
   }
 
   TEST_CASE("no server keeps more than 1.2 times the mean, rounded up") {
