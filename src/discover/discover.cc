@@ -27,8 +27,6 @@ namespace {
 // Length of a generated server name, which has only letters and digits.
 constexpr std::size_t kNuidLength = 22;
 constexpr int kFirstEphemeralPort = 32768;  // start of Linux' ephemeral port range
-// Offset from a member's ports at which the search for the temporary node's ports starts.
-constexpr int kTempPortOffset = 100;
 
 bool is_generated_name(const std::string& name) {
   return name.size() == kNuidLength && std::all_of(name.begin(), name.end(), [](char c) {
@@ -273,7 +271,7 @@ class Discovery {
     } else if (host != bound) {
       host = peer_reachable_host(host, *servers_[model_]);
     }
-    int port = model.port + kTempPortOffset;
+    int port = model.port + plan::kTempPortOffset;
     while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
       ++port;
     return {host, port};

@@ -76,9 +76,6 @@ struct ReadPlan {
   std::optional<Discovery> discovery = {};
 };
 
-// Difference between nats-server's default monitoring and client ports (8222, 4222).
-constexpr int kMonitorPortOffset = 4000;
-
 // Completes a temporary node in a Pod from the first member in a Pod.
 void complete_pod(TempNode& temp, const std::vector<Node>& members) {
   const auto model = std::find_if(members.begin(), members.end(), [&](const Node& node) {

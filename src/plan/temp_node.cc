@@ -7,8 +7,6 @@ namespace plan {
 
 namespace {
 
-constexpr int kTempPortOffset = 100;
-
 bool is_port_in_plan(const Plan& plan, int port) {
   const auto uses_it = [&](const Node& node) {
     return node.client.port == port || node.route.port == port || node.monitor.port == port;
@@ -79,6 +77,24 @@ bool place_temp_node(Plan& plan) {
     place_process(plan, temp.node, *model);
   }
   return true;
+}
+
+bool detach_temp_node(Plan& plan, const Node& leaving) {
+  if (!plan.temp_node || plan.temp_node->copy_from != leaving.name) return false;
+  auto& temp = *plan.temp_node;
+  const auto shares_host = [&](const Node& node) {
+    return node.executor.host == temp.node.executor.host;
+  };
+  // A config may name files, such as certificates, that exist only on its own host.
+  const auto neighbor = std::ranges::find_if(plan.nodes, shares_host);
+  const bool has_neighbor = neighbor != plan.nodes.end();
+  const auto& model = has_neighbor ? *neighbor : plan.nodes.front();
+  temp.copy_from = model.name;
+  temp.node.monitor_tls = model.monitor_tls;
+
+  const bool is_placed_by_plan = temp.node.line != 0 && !temp.node.executor.is_pod();
+  const bool keeps_place = is_placed_by_plan && (has_neighbor || !shares_host(leaving));
+  return !keeps_place && place_temp_node(plan);
 }
 
 bool is_watched_through_temp_node(const Plan& plan) {

@@ -35,10 +35,7 @@ base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   plan.excluded_servers.push_back(name);
   plan.excluded_nodes.push_back(*node);
   plan.nodes.erase(node);
-  if (plan.temp_node && plan.temp_node->copy_from == name) {
-    plan.temp_node->copy_from = plan.nodes.front().name;
-    if (plan::place_temp_node(plan)) config::settle_temp_addresses(plan);
-  }
+  if (plan::detach_temp_node(plan, plan.excluded_nodes.back())) config::settle_temp_addresses(plan);
   return {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // One run of each operation against real servers, as a part of `make test`.
+#include "base/files.h"
 #include "base/text.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
@@ -79,5 +80,8 @@ TEST_SUITE("smoke") {
     const Cluster cluster({"A", "B", "D", "E"}, "newest", "newest");
     cluster.apply({"replace", "A", "--with", "E"});
     CHECK_FALSE(cluster.answers("A"));
+    // The temporary node was to copy A, and has kept the port in the plan.
+    CHECK(base::read_or_empty(cluster.newest_run() / "plan.yaml")
+              .contains("127.0.0.1:" + std::to_string(cluster.client_port("C"))));
   }
 }
