@@ -2,10 +2,13 @@
 #include "tests/support/ports.h"
 
 #include "base/files.h"
+#include "plan/temp_node.h"
 #include "platform/local_records.h"
 
+#include <algorithm>
 #include <mutex>
 #include <random>
+#include <ranges>
 #include <stdexcept>
 
 #include <arpa/inet.h>
@@ -20,6 +23,17 @@ namespace {
 // servers only.
 constexpr int kFirst = 10240;
 constexpr int kLast = 24999;
+
+// natsctl derives the temporary node's ports from a member's, without taking a lock here. Only every
+// third block of ports is handed out, so that the derived ones fall between the blocks.
+constexpr bool is_handed_out(int port) {
+  return port / plan::kTempPortOffset % 3 == 0;
+}
+
+static_assert(std::ranges::none_of(std::views::iota(kFirst, kLast + 1), [](int port) {
+  return is_handed_out(port) && (is_handed_out(port + plan::kTempPortOffset) ||
+                                 is_handed_out(port + plan::kMonitorPortOffset));
+}));
 
 // Binds without SO_REUSEADDR, which also rejects a port with connections in TIME_WAIT. Tests can
 // therefore use the port whether or not they set that option.
@@ -60,6 +74,7 @@ int free_port() {
   for (int tries = kFirst; tries < kLast; ++tries) {
     const int port = next++;
     if (next > kLast) next = kFirst;
+    if (!is_handed_out(port)) continue;
     auto lock = base::FileLock::take(dir / std::to_string(port));
     if (lock && can_listen(port)) {
       platform::remove_local_records(port);
