@@ -9,7 +9,9 @@
 #include "tests/skip.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/meta_group.h"
 #include "tests/support/own_network.h"
+#include "tests/support/wire.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
 
@@ -44,6 +46,14 @@ class ManualCluster {
     configure(names, names, more);
     for (const auto& name : names)
       start(name);
+    const auto jsz = [&](const std::string& name) {
+      return support::http_get(testbed.monitor_port(name), "/jsz").json();
+    };
+    const auto restart = [&](const std::string& name) {
+      stop(name);
+      start(name);
+    };
+    support::form_meta_group({.names = names, .jsz = jsz, .restart = restart});
   }
 
   void configure(const std::vector<std::string>& names,

@@ -8,6 +8,7 @@
 #include "tests/skip.h"
 #include "tests/support/certificates.h"
 #include "tests/support/findings.h"
+#include "tests/support/meta_group.h"
 #include "tests/system/e2e/stream_workload.h"
 #include "tests/system/lab/lab.h"
 
@@ -26,8 +27,18 @@ using namespace std::chrono_literals;
 class Machines {
  public:
   Machines(int count, int running) : hosts(count), count_(count) {
-    for (int k = 1; k <= running; ++k)
+    Words names;
+    for (int k = 1; k <= running; ++k) {
       start(k, support::Release::real("2.10"));
+      names.push_back(fmt::format("n{}", k));
+    }
+    if (running < 3) return;  // the routes name three servers
+    const auto number = [](const std::string& name) { return std::stoi(name.substr(1)); };
+    support::form_meta_group(
+        {.names = names,
+         .jsz = [&](const std::string& name) { return ask(number(name), "jsz"); },
+         .restart =
+             [&](const std::string& name) { on(number(name), "systemctl restart nats-server"); }});
   }
 
   // Its routes name the first three hosts and its own predecessor.
