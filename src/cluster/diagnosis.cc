@@ -157,14 +157,15 @@ std::optional<Diagnosis> diagnose_storage(const Sample& sample) {
       reload_command()};
 }
 
-// The meta leader ignores a removed server for five minutes.
+// A server that was left out when the group formed looks the same as a removed one. The meta leader
+// ignores a removed server for five minutes.
 // Source: nats-server server/raft.go, peerRemoveTimeout.
 Diagnosis diagnose_removal(const std::string& node) {
   return {node,
           Health::removed,
-          node + " was removed from the JetStream meta group",
-          "Shut it down if that was intended. Otherwise, restart it five minutes or more after the "
-          "removal, so that it joins again."};
+          node + " was removed from the JetStream meta group, or has never joined it",
+          "Shut it down if that was intended. Otherwise, restart it five minutes or more after any "
+          "removal, so that it joins."};
 }
 
 // A server that was down when it was removed starts with JetStream, and passes /healthz. Only the

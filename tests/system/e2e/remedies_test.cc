@@ -305,7 +305,7 @@ TEST_SUITE("remedies") {
     cluster.start_group(kFourServers, kSystemAccount);
     cluster.store_orders();
     cluster.remove_peer("E");
-    cluster.wait_for("E was removed from the JetStream meta group");
+    cluster.wait_for("E was removed from the JetStream meta group, or has never joined it");
     cluster.stop("E");
     cluster.remove_routes_to("E");
     cluster.expect_healthy_with_orders();
@@ -317,7 +317,7 @@ TEST_SUITE("remedies") {
     cluster.store_orders();
     cluster.remove_peer("E");
     const auto removed = std::chrono::steady_clock::now();
-    cluster.wait_for("restart it five minutes or more after the removal");
+    cluster.wait_for("restart it five minutes or more after any removal");
     support::eventually(
         "the meta leader has forgotten the removal",
         [&] { return std::chrono::steady_clock::now() - removed > 5min; },

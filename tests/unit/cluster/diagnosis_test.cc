@@ -119,7 +119,8 @@ TEST_SUITE("cluster: diagnosis") {
 
     jetstream.peers = {"A", "B"};
     jetstream.show(servers);
-    CHECK(diagnosis().cause == "D was removed from the JetStream meta group");
+    CHECK(diagnosis().cause ==
+          "D was removed from the JetStream meta group, or has never joined it");
     CHECK_FALSE(diagnosis().is_out_of_service());
   }
 
