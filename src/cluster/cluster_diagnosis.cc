@@ -218,8 +218,9 @@ Diagnosis diagnose_split(const std::string& domain,
       Health::split_meta_group,
       fmt::format("{} has {} leaders: {}", name, names.size(), base::join(names, " and ")),
       "Each has its own list of streams. If this persists, back up the streams of the servers "
-      "that were added last. Stop all of those servers, move their store directories aside, start "
-      "them again, and restore their streams."};
+      "that were added last. Stop all of those servers, and move their store directories aside. "
+      "Start them one at a time, each after the previous one is healthy, or they may elect their "
+      "own leader again. Then restore their streams."};
 }
 
 // A peer's ID is a hash of its server_name, so three renamed servers leave six peers, and need a fourth

@@ -264,8 +264,15 @@ TEST_SUITE("remedies") {
       cluster.stop(name);
       std::filesystem::rename(cluster.store_of(name), cluster.store_of(name).string() + ".old");
     }
-    for (const auto& name : added)
+    for (const auto& name : added) {
       cluster.start(name);
+      support::eventually(name + " is healthy", [&] {
+        const auto status = cluster.testbed.natsctl({"status", cluster.url()});
+        return std::ranges::any_of(base::split(status.text, '\n'), [&](const std::string& line) {
+          return line.starts_with(name + " ") && line.contains(" healthy ");
+        });
+      });
+    }
     cluster.expect_healthy_with_orders();
   }
 
