@@ -262,7 +262,11 @@ void ConfigEditor::monitor_with_tls_on(const nats::HostPort& address) {
 
 void ConfigEditor::set_routes(const Addresses& routes) {
   auto url = first_url_in(value_at(tree_, "cluster.routes"));
+  // This is how a server spells the URL of a peer that has dialed it. Before 2.14.6, a route may end
+  // up with that URL, and is dialed again only if the config has exactly the same one.
+  // Source: nats-server server/route.go, processRouteInfo, handleDuplicateRoute and routeStillValid.
   url.scheme = "nats-route";
+  url.path = "/";
   if (const auto user = text_at(tree_, "cluster.authorization.user"); !user.empty()) {
     url.user = user;
     url.password = text_at(tree_, "cluster.authorization.password");

@@ -160,12 +160,23 @@ TEST_SUITE("config: temporary node config") {
     CHECK(cluster->find("listen")->as_text() == "127.0.0.1:6444");
     REQUIRE(cluster->find("routes")->items().size() == 2);
     CHECK(cluster->find("routes")->items()[1].as_text() ==
-          "nats-route://r:w%40@[::ffff:127.0.0.1]:6333");
+          "nats-route://r:w%40@[::ffff:127.0.0.1]:6333/");
     CHECK(config.find("tls")->find("cert_file")->as_text() ==
           (derive.dir / "certs/a.pem").string());
     CHECK(config.find("tls")->find("key_file")->as_text() == "/etc/a.key");
     const auto member = config::read_server_config(derive.plan.nodes[0]);
     CHECK(config::access_differences(*member, config::ServerConfig(config)).empty());
+  }
+
+  // With another spelling, about one in 150 starts of 2.10.27 loses a route to a member on 2.9.
+  TEST_CASE("the routes of the temporary node are spelled as nats-server spells a peer's URL") {
+    Derivation derive;
+    derive.configs("", "");
+    derive.plan.release.version = "2.10.27";
+    const auto config = derive.made();
+    const auto& routes = config.find("cluster")->find("routes")->items();
+    REQUIRE(routes.size() == 2);
+    CHECK(routes[1].as_text() == "nats-route://127.0.0.1:6333/");
   }
 
   TEST_CASE("the temporary node keeps dialing a member that it has once discovered") {

@@ -58,7 +58,7 @@ TEST_CASE("only addresses and paths of a usual config are replaced") {
     CHECK_FALSE(config.find(key));
   CHECK(config.find("max_payload")->as_integer() == 2 * 1024 * 1024);
   CHECK(texts(*config.find("cluster")->find("routes")) ==
-        std::vector<std::string>{"nats-route://u:p@127.0.0.1:2001"});
+        std::vector<std::string>{"nats-route://u:p@127.0.0.1:2001/"});
   CHECK(config.find("cluster")->find("listen")->as_text() == "127.0.0.1:1001");
   const auto* jetstream = config.find("jetstream");
   CHECK(jetstream->find("store_dir")->as_text() == "/sandbox/jetstream/a");
