@@ -22,7 +22,7 @@ std::string temp_pod_name(const std::string& stateful_set);  // the default
 bool place_temp_node(Plan& plan);
 
 // Makes the temporary node copy a remaining member instead of `leaving`. It keeps a place that the
-// plan sets, unless it is a Pod or its host leaves too. Returns whether it was placed anew.
+// plan sets, unless it is a Pod or its host leaves too. Returns whether it has moved.
 bool detach_temp_node(Plan& plan, const Node& leaving);
 
 // Returns whether natsctl must monitor the cluster through the temporary node. This is the case if
