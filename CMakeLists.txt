@@ -174,6 +174,8 @@ if(STATIC_PROGRAMS)
   target_sources(program_settings INTERFACE ${CMAKE_SOURCE_DIR}/packaging/static_runtime.cc)
   target_link_options(program_settings INTERFACE -static-pie -s LINKER:--gc-sections,-z,relro,-z,now
                       LINKER:--wrap=X509_get_default_cert_file,--wrap=X509_get_default_cert_dir)
+  include(cmake/weak_references.cmake)
+  link_weak_references(program_settings)
 endif()
 
 # Libraries of both programs.
