@@ -13,6 +13,7 @@
 #include "net/nats_connection.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
+#include "plan/tls_settings.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -240,12 +241,9 @@ void add_changed_settings(ConfigChanges& changes,
 base::Result<void> try_login(const RunningNode& running,
                              plan::Auth auth,
                              std::string password = {}) {
-  const auto& own = running.input.plan.auth;
-  if (auth.ca.empty()) auth.ca = own.ca;
-  if (auth.tls_name.empty()) auth.tls_name = own.tls_name;
   TRY(net::NatsConnection::open({.servers = {net::client_url(running.node)},
                                  .name = cluster::kRequestClientName,
-                                 .auth = std::move(auth),
+                                 .auth = plan::with_tls_of(std::move(auth), running.input.plan),
                                  .generated = {.password = std::move(password)},
                                  .reconnect = net::ConnectSettings::Reconnect::none,
                                  .events = {}}));

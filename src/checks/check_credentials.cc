@@ -3,7 +3,10 @@
 #include "checks/cluster_checks.h"
 #include "cluster/client_library.h"
 #include "cluster/io/system_account.h"
+#include "net/dialer.h"
 #include "net/nats_connection.h"
+#include "net/port_check.h"
+#include "plan/tls_settings.h"
 #include "platform/for_each_node_parallel.h"
 #include "probe/traffic_probe.h"
 
@@ -48,10 +51,11 @@ std::vector<PlanCredentials> credentials_of(const plan::Plan& plan) {
   std::vector<PlanCredentials> all;
   const bool has_own = plan.probe && !plan.probe->auth.empty();
   // A CA alone does not count as credentials. It may be meant for the monitoring ports.
-  const bool has_plan_credentials =
-      plan.auth != plan::Auth{.ca = plan.auth.ca, .tls_name = plan.auth.tls_name};
+  const bool has_plan_credentials = plan.auth != plan::Auth{.ca = plan.auth.ca,
+                                                            .tls_name = plan.auth.tls_name,
+                                                            .tls_required = plan.auth.tls_required};
   if (has_plan_credentials || (plan.probe && !has_own))
-    all.push_back({"auth", plan.auth, plan.probe && !has_own});
+    all.push_back({"auth", plan::with_tls_of(plan.auth, plan), plan.probe && !has_own});
   if (has_own) {
     for (const auto& settings : probe::probe_settings(plan)) {
       all.push_back({"probe.auth", settings.auth});
@@ -62,6 +66,20 @@ std::vector<PlanCredentials> credentials_of(const plan::Plan& plan) {
     all.push_back(
         {"system_auth", cluster::system_settings(plan)->auth, needs_system_account(plan)});
   return all;
+}
+
+// Without credentials in the plan, no login shows a server that lacks TLS. The temporary node would
+// copy its settings, and get natsctl's generated password in clear text.
+findings::Findings find_servers_without_tls(const Input& input) {
+  findings::Findings found;
+  if (!plan::with_tls_of({}, input.plan).tls_required) return found;
+  for (const auto& node : input.plan.nodes) {
+    const auto* sample = input.now.find(node.name);
+    if (sample != nullptr && sample->varz && !sample->varz->tls_required &&
+        net::offers_no_tls(net::client_address(node)))
+      found.push_back(kCannotConnect.at(node.name, fmt::format("{}.", net::kTlsNotEnabled)));
+  }
+  return found;
 }
 
 }  // namespace
@@ -109,7 +127,8 @@ findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Sna
 }
 
 findings::Findings check_credentials(const Input& input) {
-  auto found = find_auth_failures(input.plan, input.now);
+  auto found = find_servers_without_tls(input);
+  if (found.empty()) found = find_auth_failures(input.plan, input.now);
   auto* system = input.poller->system();
   if (!found.empty() || !system) return found;
   const auto access = system->verify();

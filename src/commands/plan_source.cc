@@ -23,6 +23,7 @@
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "plan/temp_node.h"
+#include "plan/tls_settings.h"
 #include "platform/fact_cache.h"
 #include "platform/platform.h"
 #include "platform/required_tools.h"
@@ -103,7 +104,7 @@ void override_auth(plan::Auth& auth, const plan::Auth& options) {
     auth.ca = tls.ca;
     auth.cert = tls.cert;
     auth.key = tls.key;
-    auth.tls_name = tls.tls_name;
+    auth = plan::with_tls_of(std::move(auth), tls);
   }
   if (!options.tls_name.empty()) auth.tls_name = options.tls_name;
   if (!options.ca.empty()) auth.ca = options.ca;
@@ -546,11 +547,12 @@ LoadedPlan complete_short_plan(const Settings& settings,
   auto release = partial.release.version.empty() ? loaded.plan->release : partial.release;
   release.mirror = partial.release.mirror;
   release.via = partial.release.via;
-  loaded.plan->auth = {};
+  const bool is_tls_required = std::exchange(loaded.plan->auth, {}).tls_required;
   base::Problems problems;
   loaded.plan = plan::complete_plan(name, short_plan.text, *loaded.plan, problems);
   print_problems(problems);
   if (!loaded.plan) return {.exit_code = run::kUsageError};
+  loaded.plan->auth.tls_required |= is_tls_required;
   override_credentials(*loaded.plan, settings);
   loaded.has_absent_server = !loaded.missing.empty() || !loaded.down.empty();
   std::erase_if(loaded.missing,

@@ -4,8 +4,11 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "discover/url_discovery.h"
+#include "net/dialer.h"
 #include "net/listeners.h"
+#include "net/port_check.h"
 #include "plan/nats_context.h"
+#include "plan/tls_settings.h"
 
 #include <algorithm>
 #include <tuple>
@@ -25,10 +28,42 @@ bool is_free_port(int port) {
 base::Result<plan::Auth> with_tls_from(plan::Auth auth, const plan::Auth& fallback) {
   const auto own = TRY(plan::with_context(auth));
   const auto other = TRY(plan::with_context(fallback));
-  if (own.ca.empty()) auth.ca = other.ca;
-  if (own.tls_name.empty()) auth.tls_name = other.tls_name;
   if (own.cert.empty()) std::tie(auth.cert, auth.key) = std::tie(other.cert, other.key);
-  return auth;
+  return plan::with_tls_of(std::move(auth), other);
+}
+
+// Returns whether a URL or a context asks for TLS on the client ports.
+bool asks_for_tls(const Request& request) {
+  return std::ranges::any_of(request.urls, plan::is_tls_url) ||
+         plan::with_tls_of(plan::with_tls_of({}, request.auth), request.system_auth).tls_required;
+}
+
+// Credentials are not sent to a monitoring port, but whoever names it with https:// does not expect
+// them to travel in clear text.
+bool has_credentials_for_https(const Request& request) {
+  const auto has_credentials = [](const plan::Auth& auth) {
+    return !auth.context.empty() || plan::has_credentials(auth);
+  };
+  return (has_credentials(request.auth) || has_credentials(request.system_auth)) &&
+         std::ranges::any_of(request.urls, [](auto& url) { return url.starts_with("https://"); });
+}
+
+// Monitoring can describe a cluster that natsctl must not connect to. If only some servers lack TLS,
+// returns a note for each, so that their status can still be shown.
+base::Result<std::vector<std::string>> check_offered_tls(
+    const std::vector<DiscoveredServer>& servers) {
+  std::vector<std::string> problems;
+  std::size_t running = 0;
+  for (const auto& server : servers) {
+    if (server.installation.is_down || is_temp_node(server)) continue;
+    ++running;
+    const auto address = client_address(server);
+    if (!server.varz.tls_required &&
+        net::offers_no_tls(net::with_host_zone(address, server.installation.executor)))
+      problems.push_back(address.text() + ": " + net::kTlsNotEnabled);
+  }
+  if (problems.empty() || problems.size() < running) return problems;
+  return base::Error(base::ErrorCode::refused, problems.front());
 }
 
 // Returns the URLs of the first nats CLI context that has any.
@@ -76,14 +111,20 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const bool has_system_credentials = !request.system_auth.empty();
   // A context names the servers, even if the search says where they run.
   const auto in_context = TRY(urls_of_context(request));
-  auto system = request.auth;
-  if (has_system_credentials) system = TRY(with_tls_from(request.system_auth, request.auth));
+  // The plan has addresses instead of URLs, so its credentials keep what the URLs ask for.
+  const bool is_tls_required = asks_for_tls(request);
+  auto auth = request.auth;
+  auth.tls_required = is_tls_required || has_credentials_for_https(request);
+  auto system = auth;
+  if (has_system_credentials) system = TRY(with_tls_from(request.system_auth, auth));
   auto named = request.urls;
   named.insert(named.end(), in_context.begin(), in_context.end());
   const auto access = make_access(system, named);
   const auto& urls =
       request.urls.empty() && platform::is_empty(request.search) ? in_context : request.urls;
   const auto found = TRY(find_running_servers(urls, request.search, access, request.purpose));
+  std::vector<std::string> without_tls;
+  if (is_tls_required) without_tls = TRY(check_offered_tls(found.servers));
 
   DiscoveryOptions options{.file = request.file,
                            .version = request.version,
@@ -103,13 +144,16 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const bool uses_system_account = found.has_system_account;
   if ((uses_system_account || has_system_credentials) && !system.empty())
     result.plan.system_auth = system;
-  result.plan.auth = request.auth;
+  result.plan.auth = auth;
   // A system account user cannot stand in for a regular client.
-  if (uses_system_account && !has_system_credentials) result.plan.auth = {};
+  if (uses_system_account && !has_system_credentials)
+    result.plan.auth = {.tls_required = auth.tls_required};
 
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
   result.missing = found.missing;
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());
+  if (request.purpose != Purpose::change)  // otherwise the preflight checks report them
+    result.notes.insert(result.notes.end(), without_tls.begin(), without_tls.end());
   if (!result.gaps.empty())
     result.notes.insert(result.notes.end(), found.obstacles.begin(), found.obstacles.end());
   result.notes.insert(result.notes.end(), result.gaps.begin(), result.gaps.end());

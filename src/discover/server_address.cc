@@ -219,7 +219,7 @@ void settle_addresses(std::vector<DiscoveredServer>& servers, const Access& acce
   const base::Workers workers(servers.size(), kMaxConcurrentServers, [&](std::size_t index) {
     auto& server = servers[index];
     if (!server.installation.is_down) avoid_unreachable_host_name(server);
-    if (!uses_tls(server)) return;
+    if (!uses_tls(server) && !access.auth.tls_required) return;
     const plan::Node node{.client = client_address(server),
                           .monitor = server.monitor,
                           .executor = server.installation.executor};

@@ -440,7 +440,8 @@ class ClusterSearch {
     const auto member = first_member();
     if (member == servers().end()) return;
     plan::Node node{.client = client_address(*member), .executor = member->installation.executor};
-    if (member->varz.tls_required) node.tls_name = choose_tls_name(node, {}, access_);
+    if (member->varz.tls_required || access_.auth.tls_required)
+      node.tls_name = choose_tls_name(node, {}, access_);
     platform::add_routes(node);
     auto answered = inspect_through_system_account({net::client_url(node)}, access_);
     if (!answered) return found_.obstacles.push_back(answered.error().what);

@@ -23,6 +23,8 @@
 #include "net/secret.h"
 #include "net/server_name.h"
 #include "plan/nats_context.h"
+#include "plan/tls_settings.h"
+#include "plan/values.h"
 
 #include <algorithm>
 #include <array>
@@ -120,11 +122,13 @@ natsStatus sign_with_creds(
 
 // Sets the credentials. `seed` stores the nkey seed or the path of the credentials file, which signs
 // the nonce of each connection attempt; it must outlive the connection.
-Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::string& seed) {
-  const auto auth = TRY(plan::with_context(settings.auth));
+Result<void> log_in(natsOptions* options,
+                    const plan::Auth& auth,
+                    const GeneratedCredentials& generated,
+                    std::string& seed) {
   if (!auth.user.empty()) {
     const auto password =
-        auth.password.empty() ? settings.generated.password : TRY(read_secret(auth.password));
+        auth.password.empty() ? generated.password : TRY(read_secret(auth.password));
     TRY(check(natsOptions_SetUserInfo(options, auth.user.c_str(), password.c_str()), "user"));
   }
   if (!auth.token.empty()) {
@@ -143,18 +147,41 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     const auto key = TRY(nats::public_nkey(seed));
     TRY(check(natsOptions_SetNKey(options, key.c_str(), sign_nonce, &seed), "nkey"));
   }
+  return {};
+}
 
+// libnats ignores a URL's scheme, and would connect without TLS whatever it says. As in nats.go, one
+// tls:// URL requires TLS for all servers.
+Result<plan::Auth> complete_auth(const ConnectSettings& settings) {
+  auto auth = TRY(plan::with_context(settings.auth));
+  for (const auto& url : settings.servers) {
+    if (plan::is_tls_url(url)) {
+      auth.tls_required = true;
+    } else if (url.contains("://") && !plan::with_lowercase_scheme(url).starts_with("nats://")) {
+      return Error(ErrorCode::invalid, "unsupported scheme; use nats:// or tls://")
+          .in(redacted(url));
+    }
+  }
+  return auth;
+}
+
+// The first INFO is not encrypted, so anyone on the path can add a server to those that it advertises.
+// The system's CAs would vouch for any such server under its own name.
+bool trusts_advertised_servers(const plan::Auth& auth, Handshake handshake) {
+  return !plan::requires_tls(auth) || handshake == Handshake::first || !auth.ca.empty() ||
+         !auth.tls_name.empty();
+}
+
+Result<void> set_up_tls(natsOptions* options, const plan::Auth& auth, const std::string& ca_pem) {
   TRY(check_tls_files(auth));
+  if (plan::requires_tls(auth) || !ca_pem.empty())
+    TRY(check(natsOptions_SetSecure(options, true), "TLS"));
   if (!auth.ca.empty()) {  // first, because it replaces all other CAs
     TRY(check(natsOptions_LoadCATrustedCertificates(options, auth.ca.c_str()), auth.ca.string()));
   }
-  if (const auto& ca_pem = settings.generated.ca_pem; !ca_pem.empty()) {
-    TRY(check(natsOptions_SetSecure(options, true), "TLS"));
+  if (!ca_pem.empty()) {
     TRY(check(natsOptions_SetCATrustedCertificates(options, ca_pem.c_str()), "TLS"));
     TRY(check(natsOptions_SetExpectedHostname(options, CertificateAuthority::kHost), "TLS"));
-  }
-  if (!auth.ca.empty() || !auth.cert.empty()) {
-    TRY(check(natsOptions_SetSecure(options, true), "TLS"));
   }
   if (!auth.tls_name.empty())
     TRY(check(natsOptions_SetExpectedHostname(options, auth.tls_name.c_str()), "TLS"));
@@ -376,7 +403,8 @@ struct LibnatsConnection::State {
     state.events.reconnected();
   }
 
-  Result<void> set_up(natsOptions* options, const ConnectSettings& settings) {
+  Result<void> set_up(natsOptions* options, const ConnectSettings& settings, Handshake handshake) {
+    const auto auth = TRY(complete_auth(settings));
     std::vector<const char*> servers;
     for (const auto& url : settings.servers)
       servers.push_back(url.c_str());
@@ -397,11 +425,16 @@ struct LibnatsConnection::State {
     const bool reconnects = settings.reconnect != ConnectSettings::Reconnect::none;
     natsOptions_SetAllowReconnect(options, reconnects);
     natsOptions_SetIgnoreDiscoveredServers(
-        options, !reconnects || tunnel_status(addresses_in(settings.servers)).is_used);
+        options,
+        !reconnects || !trusts_advertised_servers(auth, handshake) ||
+            tunnel_status(addresses_in(settings.servers)).is_used);
     if (settings.reconnect == ConnectSettings::Reconnect::forever) {
       natsOptions_SetMaxReconnect(options, -1);
     }
-    return log_in(options, settings, seed);
+    TRY(log_in(options, auth, settings.generated, seed));
+    TRY(set_up_tls(options, auth, settings.generated.ca_pem));
+    if (handshake == Handshake::first) TRY(check(natsOptions_TLSHandshakeFirst(options), "TLS"));
+    return {};
   }
 
   // Makes one attempt at each server. Fails only if the settings are invalid.
@@ -410,9 +443,7 @@ struct LibnatsConnection::State {
     natsOptions* created = nullptr;
     TRY(check(natsOptions_Create(&created), "connection options"));
     const Options options(created, natsOptions_Destroy);
-    TRY(set_up(options.get(), settings));
-    if (handshake == Handshake::first)
-      TRY(check(natsOptions_TLSHandshakeFirst(options.get()), "TLS"));
+    TRY(set_up(options.get(), settings, handshake));
     return natsConnection_Connect(&connection, options.get());
   }
 
@@ -463,6 +494,7 @@ Result<std::unique_ptr<NatsConnection>> open_libnats(const ConnectSettings& sett
     const auto second = TRY(state->connect(settings, other));
     if (second != NATS_OK) {
       const bool has_answered = second == NATS_CONNECTION_AUTH_FAILED ||
+                                second == NATS_SECURE_CONNECTION_WANTED ||
                                 (second == NATS_SSL_ERROR && has_rejected_certificate());
       return has_answered ? connect_error(second, settings.auth, redacted(settings.servers))
                           : error;

@@ -66,7 +66,8 @@ class NatsConnection {
   // Connects to one of the servers in `settings`. To detect servers that use `handshake_first`, a
   // second attempt may be made, so an unresponsive server takes twice the timeout to fail. If a
   // tunnel is required, the addresses advertised by the cluster are ignored because they are
-  // unreachable. After repeated rejections, fails without connecting (login_backoff.h).
+  // unreachable. After repeated rejections, fails without connecting (login_backoff.h). If any URL
+  // is tls://, or the credentials require TLS (plan/tls_settings.h), sends nothing without TLS.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   virtual ~NatsConnection() = default;
 

@@ -2,6 +2,7 @@
 #include "net/nats_connection_error.h"
 
 #include "base/printable.h"
+#include "net/port_check.h"
 #include "plan/nats_context.h"
 
 #include <fmt/core.h>
@@ -68,8 +69,7 @@ Error connect_error(int status, const plan::Auth& auth, const std::string& serve
                                "certificate: `auth: {{ ca: FILE }}` in the plan, or --tlsca FILE",
                                last_libnats_error()));
     case NATS_SECURE_CONNECTION_WANTED:
-      return error(ErrorCode::refused,
-                   "TLS is not enabled for clients; remove `ca` and `cert` (--tlsca, --tlscert)");
+      return error(ErrorCode::refused, kTlsNotEnabled);
     case NATS_NO_SERVER:
       return error(ErrorCode::io, "cannot connect; start the server, or check its address");
     case NATS_ERR:  // any other -ERR, such as "maximum connections exceeded"

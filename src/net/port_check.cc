@@ -32,6 +32,11 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
   return nats::read_server_info(base::trim(std::string_view(*line).substr(kInfo.size())));
 }
 
+bool offers_no_tls(const plan::Address& address) {
+  const auto info = fetch_server_info(address, std::chrono::seconds(2));
+  return info && !info->tls_required && !info->tls_available;
+}
+
 std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
                                               const nats::Url& credentials,
                                               const std::string& identity,

@@ -22,6 +22,14 @@ bool refuses_connections(const plan::Address& address, base::nanoseconds timeout
 base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout);
 
+// Returns whether the server's INFO offers no TLS. False if there is no INFO.
+bool offers_no_tls(const plan::Address& address);
+
+// The cause and the remedy if such a server is asked for TLS.
+inline constexpr const char* kTlsNotEnabled =
+    "TLS is not enabled for clients; enable it on the server, or ask for none: no tls:// or "
+    "https:// URL, no --tls... option, and no TLS setting in the context or the plan";
+
 // Tests route credentials by authenticating on a route port like a cluster member, then
 // disconnecting before a route is established. `identity` holds the client certificate and private
 // key in PEM format, or is empty for routes without TLS. Returns whether the server accepted the

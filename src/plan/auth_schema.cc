@@ -65,6 +65,11 @@ MapSchema<Auth> make_auth_schema() {
                 text_value(),
                 "Host name to expect in the server certificates; default: the host in the server's "
                 "address, or the name the server presents when reached through ssh or Kubernetes"));
+  schema.push_back(key<Auth>("tls_required",
+                             &Auth::tls_required,
+                             flag_value(),
+                             "Connect to client ports only with TLS, as with a `tls://` URL; "
+                             "implied by `ca`, `cert` and `tls_name`"));
   return schema;
 }
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "base/values.h"
+#include "plan/tls_settings.h"
 #include "plan/values.h"
 
 #include <algorithm>
@@ -77,6 +78,13 @@ class ContextFields {
       : json_(std::move(json)), file_(std::move(file)), environment_(environment) {}
 
   std::string text(std::string_view name) const { return json_[key_of(name)].text(); }
+
+  Result<bool> flag(std::string_view name) const {
+    const auto& value = json_[key_of(name)];
+    if (value.is_null() || value.kind() == base::Json::Kind::boolean) return value.boolean();
+    return Error(ErrorCode::invalid,
+                 fmt::format("{}: `{}` must be true or false", file_.string(), name));
+  }
 
   Result<void> require_text(std::string_view name) const {
     if (const auto& value = json_[key_of(name)]; value.is_text() || value.is_null()) return {};
@@ -185,6 +193,8 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
   for (const auto& url : base::read_list(fields.text("url")))
     context.urls.push_back(with_lowercase_scheme(url));
   context.auth = TRY(read_auth(fields));
+  const bool is_tls_first = TRY(fields.flag("tls_first"));
+  context.auth.tls_required = is_tls_first || std::ranges::any_of(context.urls, is_tls_url);
   context.inbox_prefix = fields.text("inbox_prefix");
   return context;
 }
@@ -217,6 +227,7 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
     set_if_empty(result.password, context.password);
   }
 
+  result.tls_required |= context.tls_required;
   set_if_empty(result.ca, context.ca);
   if (result.cert.empty()) {
     result.cert = context.cert;

@@ -15,8 +15,8 @@
 //
 // Supports url, user, password, token, creds, nkey, cert, key, ca and inbox_prefix. A password, token
 // or NKey may be a reference with env://, file://, op:// or data:, and is read only when a client
-// connects. A field that natsctl cannot honor is an error. tls_first has no effect, because natsctl
-// detects it. Neither have the jetstream_ fields: natsctl manages the servers that it connects to.
+// connects. A field that natsctl cannot honor is an error. A tls:// URL or tls_first requires TLS.
+// The jetstream_ fields have no effect: natsctl manages the servers that it connects to.
 // Source: github.com/nats-io/jsm.go natscontext/context.go
 namespace plan {
 

@@ -162,8 +162,10 @@ struct Auth {
   fs::path cert = {};
   fs::path key = {};
   std::string tls_name = {};  // host name to expect in server certificates; optional
+  bool tls_required = false;  // the four settings above require TLS too; see tls_settings.h
 
-  bool empty() const { return *this == Auth(); }
+  // A requirement alone gives natsctl nothing to connect with.
+  bool empty() const { return *this == Auth{.tls_required = tls_required}; }
 
   bool operator==(const Auth&) const = default;
 };

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "net/dialer.h"
+#include "plan/tls_settings.h"
 #include "probe/confirmed_publisher.h"
 #include "probe/handover_subscriber.h"
 #include "probe/plain_subscriber.h"
@@ -171,15 +172,11 @@ ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster)
     settings.servers.push_back(net::client_address(*node));
   if (plan.temp_node && plan.cluster_of(plan.temp_node->node.name) == cluster)
     settings.servers.push_back(net::client_address(plan.temp_node->node));
-  settings.auth = plan.auth;
+  const bool has_own_user = plan.probe && !plan.probe->auth.empty();
+  settings.auth = plan::with_tls_of(has_own_user ? plan.probe->auth : plan.auth, plan);
   if (!plan.probe) return settings;
   settings.rate = plan.probe->rate;
   settings.subscribers = plan.probe->subscribers;
-  if (plan.probe->auth.empty()) return settings;
-  settings.auth = plan.probe->auth;
-  if (settings.auth.ca.empty())
-    settings.auth.ca = plan.auth.ca;  // same default as for `system_auth`
-  if (settings.auth.tls_name.empty()) settings.auth.tls_name = plan.auth.tls_name;
   return settings;
 }
 

@@ -5,6 +5,7 @@
 #include "config/config_editor.h"
 #include "net/certificate_authority.h"
 #include "plan/nats_context.h"
+#include "plan/tls_settings.h"
 
 #include <map>
 
@@ -59,7 +60,8 @@ Result<void> replace_tls_files(SandboxServer& server, Replacements& replacements
 
 Result<void> replace_tls_files(plan::Auth& auth, Replacements& replacements) {
   const auto original = TRY(plan::with_context(auth));
-  if (!original.ca.empty()) auth.ca = replacements.authority_file();
+  // The system's CAs do not know the sandbox either. The other credentials borrow this CA.
+  if (plan::requires_tls(original)) auth.ca = replacements.authority_file();
   auth.tls_name.clear();  // every certificate of the sandbox names its host
   if (original.cert.empty()) return {};
   const auto pem = base::read_file(original.cert);
@@ -85,6 +87,7 @@ Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
     TRY(replace_tls_files(server, replacements));
   TRY(replace_tls_files(plan.auth, replacements));
   if (plan.system_auth) TRY(replace_tls_files(*plan.system_auth, replacements));
+  if (plan.probe && plan.probe->auth.empty()) plan.probe->auth = {};
   if (plan.probe) TRY(replace_tls_files(plan.probe->auth, replacements));
 
   plan::Auth own;

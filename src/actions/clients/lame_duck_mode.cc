@@ -10,6 +10,7 @@
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "net/nats_connection.h"
+#include "plan/tls_settings.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 
@@ -99,7 +100,7 @@ base::Result<void> notify_and_stop(Context& context,
   const auto observer = net::NatsConnection::open(
       {.servers = {net::client_url(node)},
        .name = std::string(cluster::kProbeName),
-       .auth = context.plan.auth,
+       .auth = plan::with_tls_of(context.plan.auth, context.plan),
        .reconnect = net::ConnectSettings::Reconnect::none,
        .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});
 

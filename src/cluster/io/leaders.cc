@@ -6,6 +6,7 @@
 #include "cluster/temp_node_access.h"
 #include "net/credential_files.h"
 #include "plan/nats_context.h"
+#include "plan/tls_settings.h"
 #include "rules/changes.h"
 
 #include <algorithm>
@@ -93,8 +94,9 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
       servers.push_back(net::client_url(node));
   }
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no server is responding");
-  if (plan::creds_files(plan.auth).size() <= 1) return JetStreamApi::open(servers, plan.auth);
-  return JetStreamApi::of_some_accounts(servers, credentials_by_account(plan.auth, snapshot));
+  const auto auth = plan::with_tls_of(plan.auth, plan);
+  if (plan::creds_files(auth).size() <= 1) return JetStreamApi::open(servers, auth);
+  return JetStreamApi::of_some_accounts(servers, credentials_by_account(auth, snapshot));
 }
 
 bool would_reject_natsctl(const plan::Plan& plan, const Sample& sample) {

@@ -7,6 +7,7 @@
 #include "nats/config_parser.h"
 #include "nats/protocol.h"
 #include "net/nats_connection.h"
+#include "plan/tls_settings.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -140,10 +141,7 @@ std::optional<SystemSettings> system_settings(const plan::Plan& plan) {
   }
   SystemSettings settings;
   settings.temp_node = plan.temp_node;
-  auto& auth = settings.auth;
-  auth = *plan.system_auth;
-  if (auth.ca.empty()) auth.ca = plan.auth.ca;  // same CA for all servers
-  if (auth.tls_name.empty()) auth.tls_name = plan.auth.tls_name;
+  settings.auth = plan::with_tls_of(*plan.system_auth, plan);
   for (const auto& node : plan.nodes)
     settings.servers.push_back(net::client_url(node));
   if (plan.temp_node) settings.servers.push_back(net::client_url(plan.temp_node->node));
