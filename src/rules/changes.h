@@ -147,6 +147,12 @@ inline constexpr Change kScalesByDesiredState{2, 15, 0};
 
 // ---- The store
 
+// From this version on, a server starts from an index of a stream's blocks. It misses a block file
+// only when it reads from it, and then lists the block's messages as `lost`.
+// Source: server/filestore.go, recoverFullState; seen with 2.10.27 and 2.10.29.
+inline constexpr Change kStreamIndex{2, 10, 0};
+// From this version on, it looks for each block at startup. Seen with 2.11.17, 2.14.5 and 2.15.1.
+inline constexpr Change kChecksBlocksAtStart{2, 11, 7};
 // From this version on, a server loads its streams at startup even if their max_bytes reservations
 // exceed its storage limit. Source: server/stream.go, checkAllLimits.
 inline constexpr Change kRecoversBeyondLimit{2, 12, 5};
