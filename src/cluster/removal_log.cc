@@ -18,7 +18,8 @@ using base::Json;
 
 constexpr auto kResolution = std::chrono::milliseconds(250);
 constexpr auto kRetention = std::chrono::minutes(30);
-constexpr std::int64_t kMessageNotDeleted = 10057;  // nats-server server/errors.json
+constexpr std::size_t kMaxCountedRequests = 100'000;  // of one server
+constexpr std::int64_t kMessageNotDeleted = 10057;    // nats-server server/errors.json
 constexpr std::int64_t kNotFoundStatus = 404;
 
 std::string account_key(const std::string& stream_key) {
@@ -42,6 +43,15 @@ bool may_remove_data(std::string_view advisory) {
   constexpr std::array kVerbs = {
       ".DELETE.", ".PURGE.", ".UPDATE.", ".CREATE.", ".RESET.", ".RESTORE."};
   return std::ranges::any_of(kVerbs, [&](const char* verb) { return advisory.contains(verb); });
+}
+
+// Returns a text field of an advisory that precedes its client, request and response.
+std::string leading_field(std::string_view advisory, std::string_view name) {
+  const auto label = fmt::format("\"{}\":\"", name);
+  const auto at = advisory.find(label);
+  if (at == std::string_view::npos) return {};
+  const auto rest = advisory.substr(at + label.size());
+  return std::string(rest.substr(0, rest.find('"')));
 }
 
 }  // namespace
@@ -69,11 +79,14 @@ void RemovalLog::add(const std::string& domain,
   const RaftGroupView names{domain, account, {}, {}, {}};
   const auto parsed = Json::parse(may_remove_data(advisory) ? advisory : "{}");
   if (!parsed) return;
-  const auto time = base::parse_time((*parsed)["timestamp"].text());
+  const auto time = base::parse_time(leading_field(advisory, "timestamp"));
 
   const std::lock_guard lock(mutex_);
   if (const auto watch = watches_.find(names.key()); watch != watches_.end())
     watch->second.has_advisory = true;
+  if (auto& times = answered_[leading_field(advisory, "server")];
+      time && times.size() < kMaxCountedRequests)
+    times.push_back(*time);
   // Leaf nodes pass on the advisories of their own domains.
   if (time && (*parsed)["domain"].text() == domain) add_request(names, *parsed, *time);
 }
@@ -101,9 +114,8 @@ void RemovalLog::add_request(const RaftGroupView& account,
   } else if (operation == "STREAM.MSG.DELETE") {
     record(stream, Effect::deletes_messages, time, 1);
   } else if (operation == "STREAM.PURGE") {
-    // A purge that finds nothing may repeat one whose response was lost.
     const auto purged = (*response)["purged"].unsigned_integer();
-    record(stream, purged > 0 ? Effect::deletes_messages : Effect::may_empty, time, purged);
+    record(stream, purged > 0 ? Effect::deletes_messages : Effect::finds_nothing, time, purged);
   } else if (operation == "STREAM.UPDATE" && is_change(stream, describe_limits(config))) {
     record(stream, Effect::may_empty, time);
   } else if (operation == "CONSUMER.DELETE" || operation == "CONSUMER.RESET") {
@@ -149,6 +161,16 @@ bool RemovalLog::is_complete(const std::string& stream_key, base::WallTime since
   return watch.has_advisory && watch.since <= since && watch.is_connected();
 }
 
+// Source: nats-server server/jetstream_api.go, sendAPIResponse, which counts each advisory.
+bool RemovalLog::has_missed_requests(const nats::Jsz& server) const {
+  const std::lock_guard lock(mutex_);
+  const auto at = answered_.find(server.server_id);
+  if (at == answered_.end()) return server.api.total > 0;
+  const auto seen =
+      std::ranges::count_if(at->second, [&](auto time) { return time <= server.now; });
+  return std::cmp_less(seen, server.api.total);
+}
+
 RemovalLog::Removals RemovalLog::find(const std::string& key, const Period& period) const {
   const std::lock_guard lock(mutex_);
   Removals found;
@@ -159,6 +181,7 @@ RemovalLog::Removals RemovalLog::find(const std::string& key, const Period& peri
     found.is_deleted |= effect == Effect::deletes;
     found.is_created |= effect == Effect::creates;
     found.may_be_emptied |= effect == Effect::may_empty;
+    found.has_empty_purge |= effect == Effect::finds_nothing;
     found.has_changed_consumers |= effect == Effect::changes_consumers;
     found.deleted_messages += messages;
     found.largest_deletion = std::max(found.largest_deletion, most_messages);

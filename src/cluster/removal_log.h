@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/raft_groups.h"
+#include "cluster/store_check.h"
 
 #include <cstdint>
 #include <functional>
@@ -28,6 +29,7 @@ class RemovalLog {
     bool is_deleted = false;
     bool is_created = false;
     bool may_be_emptied = false;         // a request may have removed any number of messages
+    bool has_empty_purge = false;        // it may repeat a purge whose response was lost
     bool has_changed_consumers = false;  // which matters to work queue and interest streams
     std::uint64_t deleted_messages = 0;  // by deletions and purges
     std::uint64_t largest_deletion = 0;  // the most messages that one of them has removed
@@ -47,10 +49,23 @@ class RemovalLog {
   // one advisory, because permissions can make a subscription silent.
   bool is_complete(const std::string& stream_key, base::WallTime since) const;
 
+  // Returns whether this server has answered more requests since its start than the log has
+  // advisories for. That happens until it has a route to the server that natsctl is connected to.
+  bool has_missed_requests(const nats::Jsz& server) const;
+
   Removals find(const std::string& key, const Period& period) const;
 
+  StoreChecks stores;  // the other evidence of what has removed messages
+
  private:
-  enum class Effect { creates, deletes, may_empty, changes_consumers, deletes_messages };
+  enum class Effect {
+    creates,
+    deletes,
+    may_empty,
+    changes_consumers,
+    deletes_messages,
+    finds_nothing
+  };
 
   struct Request {
     base::WallTime time;
@@ -76,6 +91,8 @@ class RemovalLog {
   std::map<std::string, Watch> watches_;  // by the key of the account
   std::map<std::string, std::string> settings_;
   std::map<std::string, std::vector<Request>> requests_;
+  std::map<std::string, std::vector<base::WallTime>>
+      answered_;  // by server ID; only the first ones
 };
 
 }  // namespace cluster

@@ -24,10 +24,16 @@ std::uint64_t count_removed(const GroupReplica& replica) {
   return base::excess(counters(replica).last_seq, counters(replica).messages);
 }
 
+bool may_expire(const nats::StreamSettings& stream) {
+  return stream.retention == "limits" &&
+         (stream.allow_msg_ttl || stream.max_age > base::nanoseconds());
+}
+
 // A replica in the last two samples of its server.
 struct ReplicaSamples {
   GroupReplica previous;
   GroupReplica now;
+  std::vector<GroupReplica> earlier = {};  // newest first; only if it may have expired more
 
   bool receives_nothing() const { return counters(previous).last_seq == counters(now).last_seq; }
 
@@ -214,8 +220,13 @@ bool may_have_expired_more(const GroupReplica& one, const GroupReplica& other) {
 std::optional<std::uint64_t> count_missing_messages(const GroupReplica& one,
                                                     const GroupReplica& other) {
   if (counters(other).last_seq < counters(one).last_seq) return std::nullopt;
-  const auto lacking = base::excess(count_removed(one), count_removed(other));
-  if (lacking == 0 || may_have_expired_more(one, other)) return 0;
+  auto lacking = base::excess(count_removed(one), count_removed(other));
+  if (may_have_expired_more(one, other)) {
+    if (one.stream->config.allow_msg_ttl) return 0;
+    // The age limit removes only from the front.
+    lacking = base::excess(lacking, counters(one).first_seq - counters(other).first_seq);
+  }
+  if (lacking == 0) return 0;
   const bool may_be_acknowledged =
       one.stream->config.retention != "limits" &&
       count_awaited(*other.stream) + lacking <= counters(other).messages;
@@ -303,6 +314,7 @@ class ReplicaComparer {
       lacking = std::max(lacking, std::min(behind, counters(other.now).messages));
     }
     if (lacking == 0) lacking = count_idle_difference(one, other);
+    if (lacking == 0) lacking = count_removed_early(one, other);
 
     auto& verdict = result_.replicas.at(node);
     if (lacking > 0) {
@@ -334,6 +346,15 @@ class ReplicaComparer {
                               counters(other.now).messages > 0 &&
                               !may_have_expired_more(one.previous, other.now);
     return starts_later && counters(one.previous).first_seq > counters(other.now).first_seq ? 1 : 0;
+  }
+
+  static std::uint64_t count_removed_early(const ReplicaSamples& one, const ReplicaSamples& other) {
+    const auto earlier = std::ranges::find_if(one.earlier, [&](const GroupReplica& replica) {
+      return replica.sample->jsz.now + kMaxExpiryDelay <= other.now.sample->jsz.now;
+    });
+    if (earlier == one.earlier.end()) return 0;
+    return std::min(count_removed_ahead(*earlier, other.now),
+                    base::excess(count_removed(one.now), count_removed(other.now)));
   }
 
   // Returns whether `one` is stuck behind `other`. A replica that is merely catching up is
@@ -452,10 +473,26 @@ ReplicaComparison compare_replicas(const Snapshot& now,
   for (const auto& replica : stream.replicas) {
     const auto& before = now.nodes.at(replica.node).jetstream_before;
     const auto previous = before ? replica_in(stream, replica.node, *before) : std::nullopt;
-    if (previous && previous->stream->created == replica.stream->created)
-      replicas.push_back({*previous, replica});
+    if (!previous || previous->stream->created != replica.stream->created) continue;
+    auto& samples = replicas.emplace_back(*previous, replica);
+    const auto is_ahead_of = [&](const GroupReplica& other) {
+      return count_removed(replica) > count_removed(other);
+    };
+    if (!may_expire(replica.stream->config) || std::ranges::none_of(stream.replicas, is_ahead_of))
+      continue;
+    for (const auto& sample : now.nodes.at(replica.node).jetstream_earlier) {
+      const auto earlier = replica_in(stream, replica.node, *sample);
+      if (earlier && earlier->stream->created == replica.stream->created)
+        samples.earlier.push_back(*earlier);
+    }
   }
   return ReplicaComparer(groups, stream, run).compare_replicas(replicas);
+}
+
+std::uint64_t count_removed_ahead(const GroupReplica& one, const GroupReplica& other) {
+  if (!may_expire(one.stream->config) || counters(other).last_seq < counters(one).last_seq)
+    return 0;
+  return base::excess(count_removed(one), count_removed(other));
 }
 
 bool may_keep_removed_messages(const RaftGroups& groups,

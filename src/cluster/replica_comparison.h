@@ -105,4 +105,12 @@ bool may_have_expired_all(const nats::StreamSettings& stream,
                           base::WallTime own_first,
                           base::WallTime clock);
 
+// Each replica removes expired messages by itself, at most this late on its own clock.
+inline constexpr auto kMaxExpiryDelay = std::chrono::seconds(5);
+
+// Returns how many more messages `one` has removed than `other`, in a stream with max_age or TTLs.
+// If `other` was sampled kMaxExpiryDelay later, then `one` has lost them. Returns 0 for other
+// streams, and if `other` has not received all messages of `one` yet.
+std::uint64_t count_removed_ahead(const GroupReplica& one, const GroupReplica& other);
+
 }  // namespace cluster

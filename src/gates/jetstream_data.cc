@@ -318,28 +318,36 @@ void check_restart(LimitedResults& problems,
                    const JetStreamContext& jetstream,
                    const std::string& node,
                    const std::set<std::string>& reported) {
-  const auto add = [&](const std::string& what, const std::string& path, bool is_certain) {
-    problems.add({node,
-                  what,
-                  "no data loss",
-                  is_certain ? Persistence::permanent : Persistence::transient,
-                  "check the server log on " + node + " and see `natsctl explain data-lost`"},
-                 cluster::kDataLost,
-                 path);
+  const auto add = [&](const RestartLoss& loss, const std::string& path) {
+    const auto& risk =
+        loss.kind == RestartLoss::Kind::replica ? cluster::kStreamDamaged : cluster::kDataLost;
+    problems.add(
+        {node,
+         loss.kind == RestartLoss::Kind::missing
+             ? fmt::format("{}, and {}", loss.what, cluster::kCauseUnknown)
+             : loss.what,
+         loss.kind == RestartLoss::Kind::missing ? "" : "no data loss",
+         loss.is_final ? Persistence::permanent : Persistence::transient,
+         fmt::format("check the server log on {} and see `natsctl explain {}`", node, risk.id)},
+        risk,
+        path);
   };
 
   const auto before = context.before.find(node);
   if (before == context.before.end()) return;
   // Keep reporting losses found before the run paused. Later API requests cannot explain them.
   auto known = before->second.lost;
-  for (const auto& [key, what, is_certain] : find_restart_losses(context, jetstream, node)) {
-    if (!reported.contains(key)) add(what, cluster::path_of(key), is_certain);
-    known.erase(cluster::path_of(key));
-  }
-
+  const auto losses = find_restart_losses(context, jetstream, node);
+  for (const auto& loss : losses)
+    known.erase(cluster::path_of(loss.key));
   for (const auto& path : known) {
     if (!context.plan.policy.accept.covers(cluster::kDataLost.id, path))
-      add(path + " lost data during the restart", path, true);
+      add({{}, path + " has been missing data since the restart", RestartLoss::Kind::missing},
+          path);
+  }
+
+  for (const auto& loss : losses) {
+    if (!reported.contains(loss.key)) add(loss, cluster::path_of(loss.key));
   }
 }
 

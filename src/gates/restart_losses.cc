@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cluster/data_loss.h"
 #include "cluster/removal_log.h"
+#include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
@@ -17,9 +18,12 @@ namespace gates {
 
 namespace {
 
+using cluster::Explanations;
 using cluster::JetStreamBaseline;
 using cluster::RaftGroups;
+using Kind = RestartLoss::Kind;
 using Period = cluster::RemovalLog::Period;
+using Removals = cluster::RemovalLog::Removals;
 
 // If the server started this long after the pre-stop baseline, the baseline is too old to use.
 constexpr auto kMaxRestartTime = std::chrono::minutes(15);
@@ -88,29 +92,65 @@ class RestartComparison {
 
     std::vector<RestartLoss> losses;
     for (const auto& key : compared_keys()) {
+      if (const auto lost = find_check(key).lost; lost > 0) {
+        losses.push_back({key, describe_missing(key, lost)});
+        continue;
+      }
+      const auto add = [&](const std::string& what, bool is_final) {
+        losses.push_back({key, what, has_gap(key) ? Kind::missing : Kind::lost, is_final});
+      };
       // A later request cannot explain what the server did not recover.
       auto what = is_only_here(key) ? describe(key, recovered, until_recovery) : "";
-      if (!what.empty() && !describe(key, *jetstream_.groups, until_recovery).empty()) {
-        losses.push_back(
-            {key, what, !is_observed(key) || time_ - recovered_->taken >= kAdvisoryDelay});
+      if (what.empty() || describe(key, *jetstream_.groups, until_recovery).empty())
+        what = describe_sample(key, recovered);
+      if (!what.empty()) {
+        add(what, !is_observed(key) || time_ - recovered_->taken >= kAdvisoryDelay);
         continue;
       }
       what = describe(key, *jetstream_.groups, since_stop);
-      if (what.empty() || (!is_observed(key) && may_have_been_requested(key))) continue;
-      losses.push_back({key, what, !is_observed(key) || was_missing_earlier(key, since_stop)});
+      if (!what.empty() && !may_have_been_requested(key)) {
+        // A server that is not healthy yet may still load a stream.
+        const bool may_appear = !is_healthy() && !jetstream_.groups->contains(key);
+        add(what, !may_appear && (!is_observed(key) || was_missing_earlier(key, since_stop)));
+      } else if (auto loss = compare_with_other_replicas(key, recovered)) {
+        losses.push_back(*std::move(loss));
+      }
     }
+    std::ranges::stable_sort(losses, {}, &RestartLoss::kind);
     return losses;
   }
 
  private:
+  const cluster::Sample& sample() const { return jetstream_.samples.nodes.at(node_); }
+
+  bool is_healthy() const { return sample().jetstream_first != nullptr; }
+
+  bool has_clients() const { return held_.has_clients || cluster::has_clients(jetstream_.samples); }
+
   bool is_observed(const std::string& key) const {
     const auto& log = jetstream_.samples.removals;
     return log && log->is_complete(stream_of(key), held_.taken);
   }
 
-  cluster::RemovalLog::Removals find_requests(const std::string& key, const Period& period) const {
+  // Returns whether an application can have sent a request that natsctl did not see.
+  bool has_gap(const std::string& key) const {
+    if (!is_observed(key)) return has_clients() || has_answered_request();
+    if (!has_missed_requests_)
+      has_missed_requests_ =
+          jetstream_.samples.removals->has_missed_requests(sample().jetstream->jsz);
+    return *has_missed_requests_ ||
+           find_requests(key, {.from = held_.taken - kAdvisoryDelay}).has_empty_purge;
+  }
+
+  cluster::StoreCheck find_check(const std::string& key) const {
     const auto& log = jetstream_.samples.removals;
-    return log ? log->find(key, period) : cluster::RemovalLog::Removals();
+    const auto check = log ? log->stores.find(key) : std::nullopt;
+    return check && check->server_id == recovered_->jsz.server_id ? *check : cluster::StoreCheck();
+  }
+
+  Removals find_requests(const std::string& key, const Period& period) const {
+    const auto& log = jetstream_.samples.removals;
+    return log ? log->find(key, period) : Removals();
   }
 
   bool was_missing_earlier(const std::string& key, const Period& period) const {
@@ -123,10 +163,14 @@ class RestartComparison {
     return !describe(key, *earlier_, period).empty();
   }
 
-  // The counters in /jsz show how many requests a server has handled, but not what they did.
+  // For data that a running server has removed. The counters in /jsz show how many requests a
+  // server has handled, but not what they did.
   bool may_have_been_requested(const std::string& key) const {
-    const bool has_clients = held_.has_clients || cluster::has_clients(jetstream_.samples);
-    return has_answered_request() || (has_clients && !was_led_elsewhere(key));
+    if (!is_observed(key))
+      return has_answered_request() || (has_clients() && !was_led_elsewhere(key));
+    const auto now = jetstream_.groups->find(key);
+    const auto* leader = now == jetstream_.groups->end() ? nullptr : now->second.leader();
+    return has_gap(key) && (!was_led_elsewhere(key) || (leader && leader->node == node_));
   }
 
   // Returns whether the stream still exists and was led by a different server at the stop. Only the
@@ -202,46 +246,129 @@ class RestartComparison {
                : describe_consumer(key, group);
   }
 
-  template <class Baselines>
-  bool is_lasting(const Baselines& first, const std::string& key) const {
-    return first.contains(key) && !changing_parents_.contains(parent_of(key));
+  // Returns whether an application may have deleted this stream or consumer without an advisory,
+  // which a server that is stopping does not send. That takes earlier signs of such deletions.
+  bool may_have_been_deleted(const std::string& key, base::WallTime created) const {
+    const auto stream = held_.streams.find(stream_of(key));
+    if (stream == held_.streams.end()) return true;
+    const bool is_new = created > first_.taken;
+    if (!stream->second.standalone.empty()) return is_new && has_clients();
+    // A healthy server has all that the meta group assigns to it, so the others agreed to delete it.
+    if (!is_healthy() || (!is_new && !changing_parents_.contains(parent_of(key)))) return false;
+    // The baseline does not name the leader of a consumer.
+    return has_gap(key) || stream->second.leader == node_ || held_.consumers.contains(key);
+  }
+
+  std::string describe_missing(const std::string& key, std::uint64_t count) const {
+    return fmt::format("stream {} is missing {} of its {}",
+                       key,
+                       count,
+                       base::count_of(std::max(count, held_.streams.at(key).messages), "message"));
+  }
+
+  // Returns how many of these messages no request accounts for. `has_unseen_request` says whether
+  // the server has answered a request for which natsctl has no advisory.
+  std::uint64_t without_requested(const std::string& key,
+                                  std::uint64_t missing,
+                                  const Removals& requests,
+                                  bool has_unseen_request) const {
+    const auto earlier = is_observed(key) ? 0 : held_.streams.at(key).removed;
+    const auto now = jetstream_.groups->find(key);
+    const auto* config =
+        now == jetstream_.groups->end() ? nullptr : &now->second.replicas.front().stream->config;
+    const bool takes_requests = config != nullptr && !(config->deny_purge && config->deny_delete);
+    if (takes_requests && find_check(key).would_report_loss && (has_unseen_request || earlier > 0))
+      return 0;
+    return base::excess(missing,
+                        requests.deleted_messages +
+                            (kMaxUnansweredDeletions * (requests.largest_deletion + earlier)));
   }
 
   std::string describe_stream(const std::string& key,
                               const cluster::RaftGroupView* now,
-                              const cluster::RemovalLog::Removals& requests) const {
+                              const Removals& requests) const {
     const auto& held = held_.streams.at(key);
-    // A server that is stopping does not respond, so a deletion may have no advisory.
-    if (!now) return is_lasting(first_.streams, key) ? "stream " + key + " is gone" : "";
+    if (!now) return may_have_been_deleted(key, held.created) ? "" : "stream " + key + " is gone";
     const auto& stream = *now->replicas.front().stream;
     const bool is_replaced = now->created() > held_.taken;
-    const bool removes_on_ack = stream.config.retention != "limits";
     // The meta group also creates a stream again, if the server has lost it.
-    const bool may_be_replaced_by_client = is_replaced && !is_lasting(first_.streams, key) &&
-                                           (requests.is_created || !is_observed(key));
-    if (nats::is_internal(stream) || requests.may_be_emptied || may_be_replaced_by_client ||
-        (removes_on_ack && requests.has_changed_consumers))
-      return {};
+    const bool may_be_replaced_by_client = is_replaced &&
+                                           may_have_been_deleted(key, held.created) &&
+                                           (requests.is_created || has_gap(key));
     // The acks of mirrors and sources are neither requests nor listed in /jsz.
-    const bool may_have_hidden_removals = held.removed > 0 || !first_.streams.contains(key);
-    if (may_have_hidden_removals && (removes_on_ack || !is_observed(key))) return {};
+    const bool may_have_hidden_acks =
+        stream.config.retention != "limits" &&
+        (requests.has_changed_consumers || held.removed > 0 || held.created > first_.taken);
+    if (nats::is_internal(stream) || requests.may_be_emptied || may_be_replaced_by_client ||
+        may_have_hidden_acks)
+      return {};
+    if (is_replaced && now->replicas.size() == 1 && stream.state.last_seq == 0)
+      return held.messages > 0 ? describe_missing(key, held.messages) : "";
 
-    const bool is_reset = is_replaced && now->replicas.size() == 1 && stream.state.last_seq == 0;
-    const auto deleted =
-        requests.deleted_messages + kMaxUnansweredDeletions * requests.largest_deletion;
+    // That a stream allows TTLs or rollups is no sign that applications use them.
+    const bool may_use_headers =
+        !is_only_here(key) || find_check(key).is_answered || held.messages < held.last_seq;
+    const auto unexplained = cluster::count_unexplained_removals(
+        held, *now, may_use_headers ? Explanations::any : Explanations::limits);
+    const auto& api = recovered_->jsz.api;
+    const auto missing = std::min(
+        held.messages,
+        without_requested(
+            key, unexplained, requests, is_observed(key) ? has_gap(key) : api.total > api.errors));
+    return missing > 0 ? describe_missing(key, missing) : "";
+  }
+
+  // Describes the sampled messages that the server did not recover; empty if there are none.
+  std::string describe_sample(const std::string& key, const RaftGroups& recovered) const {
+    const auto check = find_check(key);
+    const auto stream = recovered.find(key);
+    // The sample is older than the baseline, so it may have been purged while the server ran.
+    if (check.missing == 0 || stream == recovered.end() ||
+        (!is_observed(key) && check.has_served_requests))
+      return {};
+    const auto requests = find_requests(key, {.from = check.sampled - kAdvisoryDelay});
     const auto missing =
-        is_reset ? held.messages
-                 : base::excess(cluster::count_unexplained_removals(held, *now), deleted);
-    if (std::min(missing, held.messages) == 0) return {};
-    return fmt::format("stream {} is missing {} of its {}",
+        std::min(cluster::count_unexplained_removals(
+                     held_.streams.at(key), stream->second, Explanations::none),
+                 without_requested(key, check.missing, requests, is_observed(key) && has_gap(key)));
+    if (missing == 0 || requests.may_be_emptied || requests.is_deleted) return {};
+    return fmt::format("stream {} is missing at least {} that no limit or header has removed",
                        key,
-                       std::min(missing, held.messages),
-                       base::count_of(held.messages, "message"));
+                       base::count_of(missing, "message"));
+  }
+
+  // Expiry hides a loss from streams-caught-up for a few seconds, so this holds the gate until the
+  // other replicas have removed as many messages as the server had at its start.
+  std::optional<RestartLoss> compare_with_other_replicas(const std::string& key,
+                                                         const RaftGroups& recovered) const {
+    const auto then = recovered.find(key);
+    const auto now = jetstream_.groups->find(key);
+    if (!held_.streams.contains(key) || then == recovered.end() ||
+        now == jetstream_.groups->end() || now->second.created() > held_.taken)
+      return std::nullopt;
+    const auto* own = now->second.replica_on(node_);
+    std::optional<std::uint64_t> fewest;
+    bool is_final = true;
+    for (const auto& other : now->second.replicas) {
+      if (own == nullptr || &other == own) continue;
+      const auto ahead = cluster::count_removed_ahead(then->second.replicas.front(), other);
+      // A replica that the leader has sent again is complete.
+      const bool is_smaller = own->stream->state.messages < other.stream->state.messages;
+      fewest = std::min(fewest.value_or(ahead), is_smaller ? ahead : 0);
+      is_final &= recovered_->jsz.now + cluster::kMaxExpiryDelay <= other.sample->jsz.now;
+    }
+    if (fewest.value_or(0) == 0) return std::nullopt;
+    return RestartLoss{key,
+                       fmt::format("stream {} is missing {} that the other replicas have",
+                                   key,
+                                   base::count_of(*fewest, "message")),
+                       Kind::replica,
+                       is_final};
   }
 
   std::string describe_consumer(const std::string& key, const cluster::RaftGroupView* now) const {
     const auto& held = held_.consumers.at(key);
-    if (held.expires || !is_lasting(first_.consumers, key)) return {};
+    if (held.expires || may_have_been_deleted(key, held.created)) return {};
     if (!now) return "consumer " + key + " is gone";
     const auto is_behind = [&](const cluster::GroupReplica& replica) {
       return replica.consumer->ack_floor.stream_seq < held.ack_floor;
@@ -260,7 +387,8 @@ class RestartComparison {
   const JetStreamBaseline& held_;   // directly before the stop
   const std::shared_ptr<const cluster::JetStreamSample> recovered_;
   const std::set<std::string> changing_parents_ = find_changing_parents(first_, held_);
-  mutable std::optional<RaftGroups> earlier_;  // cached by was_missing_earlier()
+  mutable std::optional<RaftGroups> earlier_;        // cached by was_missing_earlier()
+  mutable std::optional<bool> has_missed_requests_;  // cached by has_gap()
 };
 
 }  // namespace

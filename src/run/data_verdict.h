@@ -15,7 +15,8 @@ struct DataVerdict {
 };
 
 // A stream is complete if it was not recreated, the operator did not accept a risk of losing its data,
-// and retention limits or acks explain every removed message. No I/O.
+// retention limits or acks explain every removed message, and natsctl has compared those removals
+// (cluster::are_removals_compared()). No I/O.
 DataVerdict compare_jetstream_data(const RunState& state);
 
 }  // namespace run

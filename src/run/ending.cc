@@ -78,8 +78,11 @@ cluster::Baseline read_final_streams(const Execution& run,
   };
   const auto again =
       cluster::compare_streams(poller, {&state.accepted, &state.before}, {}, is_in_doubt);
+  const auto groups = cluster::shared_raft_groups(now);
   for (auto& [key, stream] : last->streams)
-    stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
+    stream.is_in_doubt =
+        again.unknown.contains(key) || again.damages.contains(key) ||
+        !cluster::are_removals_compared(now, *before->second.jetstream, groups->at(key));
   return result;
 }
 

@@ -199,9 +199,13 @@ Lines describe_loss(const RunState& state, const Stop& evidence) {
   if (const auto subjects = list_risk_subjects(evidence, canary::kInconclusive); !subjects.empty())
     return {"Traffic keeps failing on the updated servers: " + subjects + ".",
             "natsctl cannot tell whether the update or the application is the cause."};
-  if (const auto lost = list_risk_subjects(evidence, cluster::kDataLost); !lost.empty())
+  if (const auto lost = list_risk_subjects(evidence, cluster::kDataLost); !lost.empty()) {
+    if (evidence.failure && evidence.failure->error.what.contains(cluster::kCauseUnknown))
+      return {fmt::format("Data is missing in {}, and {}.", lost, cluster::kCauseUnknown),
+              "Unless an application deleted it during the restart, restore it from a backup."};
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};
+  }
   if (const auto gone = list_risk_subjects(evidence, clients::kMissingClients); !gone.empty())
     return {"These applications have not reconnected: " + gone + ".",
             "Resuming or rolling back won't reconnect these applications. Restart them."};

@@ -2,6 +2,7 @@
 
 #include "cluster/data_loss.h"
 
+#include "cluster/removal_log.h"
 #include "tests/support/fake_jetstream.h"
 
 #include <doctest/doctest.h>
@@ -19,6 +20,7 @@ nats::StreamDetail single_stream(const std::string& retention) {
 
 cluster::Snapshot snapshot_with(const nats::StreamDetail& stream) {
   const auto sample = std::make_shared<cluster::JetStreamSample>();
+  sample->jsz.now = *base::parse_time("2026-01-01T11:00:00Z");
   sample->jsz.account_details = {{.name = "APP", .stream_detail = {stream}}};
   cluster::Snapshot snapshot;
   snapshot.nodes["A"].jetstream = sample;
@@ -40,7 +42,9 @@ TEST_SUITE("cluster: data loss") {
     const std::vector<Row> rows = {
         {"no limits", {}, 1, 30},
         {"max_msgs is reached", {.max_msgs = 71}, 1, 0},
-        {"max_msgs is not reached", {.max_msgs = 72}, 1, 30},
+        {"max_msgs is not reached", {.max_msgs = 102}, 1, 30},
+        {"max_msgs has evicted one", {.max_msgs = 100}, 1, 29},
+        {"a full stream rejects new messages", {.max_msgs = 100, .discard = "new"}, 1, 30},
         {"max_bytes was lowered", {.max_bytes = 7000}, 0, 0},
         {"max_bytes is far away", {.max_bytes = 1'000'000}, 1, 30},
         {"messages have a TTL", {.allow_msg_ttl = true}, 0, 0},
@@ -64,9 +68,44 @@ TEST_SUITE("cluster: data loss") {
                       .last_seq = 100 + row.published};
       const auto now = snapshot_with(stream);
       CHECK(cluster::count_unexplained_removals(before.streams.begin()->second,
-                                                cluster::raft_groups(now).begin()->second) ==
-            row.unexplained);
+                                                cluster::raft_groups(now).begin()->second,
+                                                cluster::Explanations::any) == row.unexplained);
     }
+  }
+
+  TEST_CASE("limits on age, size and count explain nothing behind the first message") {
+    for (const auto& settings : std::vector<nats::StreamSettings>{
+             {.max_age = std::chrono::seconds(1)}, {.max_bytes = 7000}, {.max_msgs = 71}}) {
+      auto stream = single_stream("limits");
+      const auto before = cluster::make_jetstream_baseline(snapshot_with(stream));
+      stream.config = settings;
+      stream.config.retention = "limits";
+      stream.state = {.messages = 71, .bytes = 7000, .first_seq = 6, .last_seq = 101};
+      const auto now = snapshot_with(stream);
+      CHECK(cluster::count_unexplained_removals(before.streams.begin()->second,
+                                                cluster::raft_groups(now).begin()->second,
+                                                cluster::Explanations::any) == 25);
+    }
+  }
+
+  TEST_CASE("removals that counters cannot confirm count as compared only after a check") {
+    auto stream = single_stream("limits");
+    stream.config.allow_msg_ttl = true;
+    const auto first = cluster::make_jetstream_baseline(snapshot_with(stream));
+    const auto log = std::make_shared<cluster::RemovalLog>();
+    const auto is_compared = [&] {
+      auto now = snapshot_with(stream);
+      now.removals = log;
+      return cluster::are_removals_compared(now, first, cluster::raft_groups(now).begin()->second);
+    };
+    CHECK(is_compared());
+    stream.state.messages = 70;
+    CHECK_FALSE(is_compared());
+    log->stores.add("APP/ORDERS", {.is_compared = true});
+    CHECK(is_compared());
+    log->stores.add("APP/ORDERS", {.is_compared = false});
+    log->stores.add("APP/ORDERS", {.is_compared = true});  // which does not cover the last restart
+    CHECK_FALSE(is_compared());
   }
 
   TEST_CASE("deliveries limit the removals of a work queue only if all its consumers are known") {

@@ -67,6 +67,12 @@ TEST_SUITE("cluster: replica comparison") {
     }
   }
 
+  TEST_CASE_FIXTURE(ComparedStream, "a replica that expires first must have all later messages") {
+    orders.settings.max_age = std::chrono::seconds(1);
+    CHECK(poll_idle({1, 100, 100}, {3, 100, 98}) != different);
+    CHECK(poll_idle({1, 100, 100}, {3, 100, 68}) == different);
+  }
+
   TEST_CASE_FIXTURE(ComparedStream, "idle queues differ if they hold different unacked messages") {
     orders.consumers = {{.delivered = 100, .ack_floor = 0}};
     for (const std::string retention : {"workqueue", "interest"}) {

@@ -75,6 +75,13 @@ struct Restart : JetStreamFixture {
 
   std::string losses() { return sentences(results()); }
 
+  // What the restarted server answers about ORDERS.
+  void answer(cluster::StoreCheck check) {
+    check.server_id = cluster.state_of("D").id;
+    check.is_answered = true;
+    log->stores.add("APP/ORDERS", check);
+  }
+
   void remove_oldest(std::uint64_t count) {
     stream().first += count;
     stream().messages -= count;
@@ -101,6 +108,7 @@ struct ObservedRestart : Restart {
 
   void request(const std::string& subject, const std::string& response = "{}") {
     const auto advisory = base::Json::object({{"timestamp", base::format_time(jetstream.now)},
+                                              {"server", cluster.state_of("D").id},
                                               {"subject", "$JS.API." + subject},
                                               {"response", response}});
     log->add("", "APP", advisory.dump());
@@ -192,15 +200,100 @@ TEST_SUITE("gates: losses in a restart") {
     stop([&] { remove_oldest(10); });
     remove_oldest(30);
     api["A"].total = api["D"].total = 9;
-    for (const auto* harmless :
-         {"STREAM.INFO.ORDERS", "STREAM.PURGE.OTHER", "STREAM.UPDATE.ORDERS"})
+    for (const auto* harmless : {"STREAM.INFO.ORDERS",
+                                 "STREAM.PURGE.OTHER",
+                                 "STREAM.UPDATE.ORDERS",
+                                 "STREAM.PURGE.ORDERS"})
       request(harmless);
     request("STREAM.MSG.DELETE.ORDERS");
     request("STREAM.PURGE.ORDERS", R"({"error": {"code": 500, "err_code": 10110}})");
     start();
     CHECK(has(losses(), "stream APP/ORDERS is missing"));
-    request("STREAM.PURGE.ORDERS");
+    request("STREAM.PURGE.ORDERS", R"({"purged": 29})");
     CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart,
+                    "a request that natsctl missed explains only what the server has not lost") {
+    stop();
+    remove_oldest(30);
+    SUBCASE("it preceded the route to natsctl's server") {
+      api["D"].total = 1;
+    }
+    SUBCASE("it got no response, and was repeated") {
+      request("STREAM.PURGE.ORDERS", R"({"success": true, "purged": 0})");
+    }
+    start();
+    CHECK(has(losses(), "is missing 30 of its 100 messages, and natsctl cannot tell why"));
+    answer({.would_report_loss = true});
+    CHECK(losses() == "");
+    answer({.would_report_loss = true, .lost = 30});
+    CHECK(has(losses(), "is missing 30 of its 100 messages, expected no data loss"));
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "messages are lost if natsctl has seen every request") {
+    stop();
+    remove_oldest(30);
+    api["D"].total = 1;
+    start();
+    request("STREAM.INFO.ORDERS");
+    answer({.would_report_loss = true});
+    CHECK(has(losses(), "is missing 30 of its 100 messages, expected no data loss"));
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart, "allowing TTLs or rollups explains nothing by itself") {
+    SUBCASE("TTLs") {
+      stream().settings.allow_msg_ttl = true;
+    }
+    SUBCASE("rollups") {
+      stream().settings.allow_rollup_hdrs = true;
+    }
+    stop();
+    stream().messages -= 30;
+    publish(50);
+    start();
+    CHECK(has(losses(), "is missing 30"));
+    answer({.missing = 12});
+    CHECK(has(losses(), "is missing at least 12 messages"));
+    answer({});
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart,
+                    "a replica may expire messages only shortly before the others") {
+    stream() = {};
+    stream().settings.allow_msg_ttl = true;
+    stop();
+    configure = [&](auto& orders) {
+      const auto& peers = orders.cluster->replicas;
+      if (!std::ranges::contains(peers, "D", &nats::RaftPeer::name)) orders.state.messages = 70;
+    };
+    start();
+    REQUIRE(results().size() == 1);
+    CHECK(results()[0].risks == Risks{"stream-damaged:APP/ORDERS"});
+    CHECK_FALSE(results()[0].is_damage);
+    jetstream.now += 5s;
+    report();
+    CHECK(results()[0].is_damage);
+    stream().messages = 70;
+    report();
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(Restart, "the deletion of other streams does not explain a missing one") {
+    stop([&] { jetstream.streams.pop_back(); });
+    jetstream.streams[0].name = "NEXT";
+    start();
+    CHECK(has(losses(), "stream APP/ORDERS is gone, and natsctl cannot tell why"));
+  }
+
+  TEST_CASE_FIXTURE(ObservedRestart,
+                    "a stream that another server leads is not deleted without an advisory") {
+    stream() = {};
+    stop([&] { jetstream.streams.pop_back(); });
+    jetstream.streams.clear();
+    start();
+    CHECK(has(losses(), "stream APP/ORDERS is gone"));
   }
 
   TEST_CASE_FIXTURE(ObservedRestart, "a purge explains only about as many messages as it reports") {
@@ -279,13 +372,15 @@ TEST_SUITE("gates: losses in a restart") {
   TEST_CASE_FIXTURE(
       Restart,
       "deletions just before a stop are not losses if applications made similar ones earlier") {
-    jetstream.streams.push_back({.name = "JOB", .copies = {"D"}, .leader = "D", .replicas = 1});
-    jetstream.streams.push_back({.name = "KEPT", .copies = {"D"}, .leader = "D", .replicas = 1});
-    stream().consumers.push_back({.name = "SESSION"});
     stop([&] {
       remove_oldest(10);
-      stream().consumers.pop_back();
-      jetstream.streams.pop_back();
+      stream().consumers.push_back({.name = "SESSION", .created = "2026-01-01T12:00:01Z"});
+      jetstream.streams.push_back({.name = "JOB",
+                                   .copies = {"D"},
+                                   .leader = "D",
+                                   .replicas = 1,
+                                   .created = "2026-01-01T12:00:01Z"});
+      jetstream.now += 5s;
     });
     remove_oldest(10);
     stream().consumers.pop_back();
@@ -306,9 +401,6 @@ TEST_SUITE("gates: losses in a restart") {
     }
     SUBCASE("max_msgs_per_subject") {
       limits.max_msgs_per_subject = 1;
-    }
-    SUBCASE("a rollup") {
-      limits.allow_rollup_hdrs = true;
     }
     SUBCASE("max_age") {
       limits.max_age = 2h;
@@ -447,7 +539,7 @@ TEST_SUITE("gates: losses in a restart") {
     stop();
     start();
     before["D"].lost = {"APP/ORDERS"};
-    CHECK(has(losses(), "APP/ORDERS lost data"));
+    CHECK(has(losses(), "APP/ORDERS has been missing data since the restart"));
     plan.policy.accept.add("data-lost");
     CHECK(losses() == "");
   }

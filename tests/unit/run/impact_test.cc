@@ -101,6 +101,10 @@ TEST_SUITE("run: impact") {
     ending.risks = {"data-lost:APP/ORDERS"};
     evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/restart-node"}};
     CHECK(says("Data was lost in APP/ORDERS", "Resuming or rolling back won't"));
+    evidence.failure = actions::Failure(
+        base::Error(base::ErrorCode::protocol, "ORDERS is gone, and natsctl cannot tell why"));
+    CHECK(says("Data is missing in APP/ORDERS", "Unless an application deleted it"));
+    evidence.failure.reset();
     ending.risks.clear();
     evidence.stalls.clear();
     evidence.problems = {{"B", cluster::Health::down, "B is down", "Start B."}};
