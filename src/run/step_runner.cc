@@ -10,6 +10,7 @@
 #include "base/wait.h"
 #include "cluster/data_loss.h"
 #include "cluster/diagnosis.h"
+#include "cluster/io/check_stores.h"
 #include "cluster/restart_risks.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
@@ -344,6 +345,8 @@ StepResult StepRunner::wait_at_gate(const playbook::Step& step,
     if (auto no_crash = check_no_crash(step);
         !no_crash && !(own_check && step.type().restarts_member()))
       return no_crash;
+    if (std::ranges::contains(step.gate->conditions, "no-stream-data-lost"))
+      cluster::check_stores(context_.plan, context_.poller, state.before);
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kTimeout)
       return Error(ErrorCode::io, tunnels.failure);
@@ -543,6 +546,7 @@ StepResult StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
     }
   }
 
+  cluster::sample_stores(context_.plan, context_.poller, step.node);
   auto passed = wait_at_gate(check, stop);
   if (passed) passed = check_no_crash(step);
   if (!passed) {
