@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/baseline.h"
 
+#include "base/excess.h"
+
+#include <algorithm>
 #include <set>
 
 namespace run {
@@ -70,48 +73,6 @@ Json item_or_null(const Json& list, std::size_t index) {
   return index < list.items().size() ? list.items()[index] : Json();
 }
 
-cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
-  cluster::JetStreamBaseline jetstream{.taken = time_from_json(json["taken"])};
-  for (const auto& [id, name] : json["peers"].fields())
-    jetstream.peers[id] = name.text();
-  for (const auto& [id, name] : json["accounts"].fields())
-    jetstream.accounts[id] = name.text();
-  for (const auto& [name, list] : json["streams"].fields()) {
-    jetstream.streams[name] = {
-        .messages = item_or_null(list, 0).unsigned_integer(),
-        .first_seq = item_or_null(list, 1).unsigned_integer(),
-        .last_seq = item_or_null(list, 2).unsigned_integer(),
-        .last_time = time_from_json(item_or_null(list, 3)),
-        .delivered = item_or_null(list, 4).unsigned_integer(),
-        .created = time_from_json(item_or_null(list, 5)),
-        .storage = static_cast<cluster::Storage>(item_or_null(list, 6).integer()),
-        .standalone = item_or_null(list, 7).text(),
-        .bytes = item_or_null(list, 8).unsigned_integer(),
-        .first_time = time_from_json(item_or_null(list, 9)),
-        .has_expiring_consumer = item_or_null(list, 10).boolean(),
-        .may_have_dead_letters = item_or_null(list, 11).boolean(),
-        .removed = item_or_null(list, 12).unsigned_integer(),
-        .is_in_doubt = item_or_null(list, 13).boolean(),
-        .leader = item_or_null(list, 14).text()};
-  }
-
-  for (const auto& [name, list] : json["consumers"].fields()) {
-    jetstream.consumers[name] = {
-        .ack_floor = item_or_null(list, 0).unsigned_integer(),
-        .acknowledged = item_or_null(list, 1).unsigned_integer(),
-        .created = time_from_json(item_or_null(list, 2)),
-        .storage = static_cast<cluster::Storage>(item_or_null(list, 3).integer()),
-        .expires = item_or_null(list, 4).boolean()};
-  }
-
-  for (const auto& source : json["followed"].texts())
-    jetstream.followed.insert(source);
-  for (const auto& [id, count] : json["requests"].fields())
-    jetstream.requests[id] = count.unsigned_integer();
-  jetstream.has_clients = json["has_clients"].boolean();
-  return jetstream;
-}
-
 Json to_json(const cluster::NodeBaseline& baseline) {
   auto json = Json::object({{"server_id", baseline.server_id},
                             {"version", baseline.version},
@@ -160,6 +121,80 @@ cluster::NodeBaseline node_baseline_from_json(const Json& json) {
 }
 
 }  // namespace
+
+Json to_record_json(const cluster::JetStreamBaseline& at_stop,
+                    const std::string& node,
+                    std::size_t used_bytes) {
+  constexpr std::size_t kMaxRecordBytes = 190'000;  // see platform::StoredRecord
+  constexpr std::size_t kMaxBytes = 100'000;        // each step writes the record to each server
+  const auto limit = std::min<std::size_t>(kMaxBytes, base::excess(kMaxRecordBytes, used_bytes));
+  const auto size_of = [](const auto& part) { return to_json(part).dump().size(); };
+  const auto empty_size = size_of(cluster::JetStreamBaseline());
+
+  cluster::JetStreamBaseline kept{
+      .taken = at_stop.taken, .requests = at_stop.requests, .has_clients = at_stop.has_clients};
+  auto bytes = size_of(kept);
+  for (const bool is_only_copy : {true, false}) {
+    for (const auto& [key, stream] : at_stop.streams) {
+      if (is_only_copy != (stream.storage == cluster::Storage::one_disk && stream.leader == node))
+        continue;
+      cluster::JetStreamBaseline part{.streams = {{key, stream}}};
+      for (auto at = at_stop.consumers.lower_bound(key + "/");
+           at != at_stop.consumers.end() && at->first.starts_with(key + "/");
+           ++at)
+        part.consumers.insert(*at);
+      const auto added = [&] { return size_of(part) - empty_size + 2; };  // with two commas
+      if (bytes + added() > limit) part.consumers.clear();
+      bytes += added();
+      if (bytes > limit) return to_json(kept);
+      kept.streams.merge(part.streams);
+      kept.consumers.merge(part.consumers);
+    }
+  }
+  return to_json(kept);
+}
+
+cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
+  cluster::JetStreamBaseline jetstream{.taken = time_from_json(json["taken"])};
+  for (const auto& [id, name] : json["peers"].fields())
+    jetstream.peers[id] = name.text();
+  for (const auto& [id, name] : json["accounts"].fields())
+    jetstream.accounts[id] = name.text();
+  for (const auto& [name, list] : json["streams"].fields()) {
+    jetstream.streams[name] = {
+        .messages = item_or_null(list, 0).unsigned_integer(),
+        .first_seq = item_or_null(list, 1).unsigned_integer(),
+        .last_seq = item_or_null(list, 2).unsigned_integer(),
+        .last_time = time_from_json(item_or_null(list, 3)),
+        .delivered = item_or_null(list, 4).unsigned_integer(),
+        .created = time_from_json(item_or_null(list, 5)),
+        .storage = static_cast<cluster::Storage>(item_or_null(list, 6).integer()),
+        .standalone = item_or_null(list, 7).text(),
+        .bytes = item_or_null(list, 8).unsigned_integer(),
+        .first_time = time_from_json(item_or_null(list, 9)),
+        .has_expiring_consumer = item_or_null(list, 10).boolean(),
+        .may_have_dead_letters = item_or_null(list, 11).boolean(),
+        .removed = item_or_null(list, 12).unsigned_integer(),
+        .is_in_doubt = item_or_null(list, 13).boolean(),
+        .leader = item_or_null(list, 14).text()};
+  }
+
+  for (const auto& [name, list] : json["consumers"].fields()) {
+    jetstream.consumers[name] = {
+        .ack_floor = item_or_null(list, 0).unsigned_integer(),
+        .acknowledged = item_or_null(list, 1).unsigned_integer(),
+        .created = time_from_json(item_or_null(list, 2)),
+        .storage = static_cast<cluster::Storage>(item_or_null(list, 3).integer()),
+        .expires = item_or_null(list, 4).boolean()};
+  }
+
+  for (const auto& source : json["followed"].texts())
+    jetstream.followed.insert(source);
+  for (const auto& [id, count] : json["requests"].fields())
+    jetstream.requests[id] = count.unsigned_integer();
+  jetstream.has_clients = json["has_clients"].boolean();
+  return jetstream;
+}
 
 Json to_json(const cluster::Baseline& baseline) {
   auto json = Json::object();

@@ -16,4 +16,11 @@ namespace run {
 base::Json to_json(const cluster::Baseline& baseline);
 cluster::Baseline baseline_from_json(const base::Json& json);
 
+// Serializes the state before `node` stopped for a run record, which has `used_bytes` without it.
+// Keeps the streams that fit with their consumers, first those that have their only copy on `node`.
+base::Json to_record_json(const cluster::JetStreamBaseline& at_stop,
+                          const std::string& node,
+                          std::size_t used_bytes);
+cluster::JetStreamBaseline jetstream_from_json(const base::Json& json);
+
 }  // namespace run

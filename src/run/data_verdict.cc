@@ -93,6 +93,17 @@ bool has_consumer_with(const findings::Kind& kind, const RunState& state, const 
   });
 }
 
+// Returns whether an earlier run has restarted the server with the stream's only copy, and its run
+// record had no room for the stream.
+bool is_unknown_before_takeover(const RunState& state,
+                                const std::string& key,
+                                const cluster::StreamBaseline& stream) {
+  const auto& earlier = state.predecessor;
+  return earlier && earlier->at_stop && !earlier->at_stop->streams.contains(key) &&
+         stream.storage == cluster::Storage::one_disk &&
+         stream.leader == earlier->node_in_progress && stream.created <= earlier->at_stop->taken;
+}
+
 void compare_consumers(Comparison& verdict,
                        const RunState& state,
                        const cluster::JetStreamBaseline& start,
@@ -150,6 +161,8 @@ Comparison compare_data(const RunState& state,
       difference = " may have dropped messages while a consumer was stalled";
     if (difference.empty() && has_consumer_with(cluster::kConsumerAhead, state, key))
       difference = describe_acceptance(&cluster::kConsumerAhead);
+    if (difference.empty() && is_unknown_before_takeover(state, key, before))
+      difference = " was not compared with its state before the takeover";
     if (difference.empty()) {
       ++verdict.complete_streams;
     } else {

@@ -4,10 +4,12 @@
 #include "actions/jetstream/scaled_group.h"
 #include "base/json.h"
 #include "base/units.h"
+#include "cluster/sample.h"
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,11 +20,12 @@
 // The record is untrusted, because anyone who controls a server can write it. At most, it can make
 // a run skip a restart, remove its own temporary node, or scale a Raft group in this cluster from
 // three replicas down to one or two. The confirmation prompt shows all of these. It can also make
-// `status` suggest a rollback to some version.
+// `status` suggest a rollback to some version, and pause a run for data that seems to be missing.
 namespace run {
 
-// The format of the document that holds the record (leases.h). Format 2 added the direction.
-inline constexpr std::int64_t kRecordFormat = 2;
+// The format of the document that holds the record (leases.h). Format 2 added the direction, and
+// format 3 `at_stop`.
+inline constexpr std::int64_t kRecordFormat = 3;
 
 // Whether a run is making its change or undoing it. A record of format 1 does not say.
 enum class Direction { unknown, forward, rollback };
@@ -42,6 +45,9 @@ struct RunRecord {
   std::vector<std::string> undo = {};  // actions that undo cluster-wide changes
   actions::ScaledGroups scaled = {};
   std::size_t unlisted_groups = 0;  // scaled groups that do not fit into the record
+  // The JetStream state before the stop of `node_in_progress`, until a health gate has compared it
+  // with the state after the restart. A stored record has only as many streams as fit.
+  std::optional<cluster::JetStreamBaseline> at_stop = {};
   // The record of another run that stays paused while this run executes. That record is restored to
   // the cluster when this run ends. Records nest only one level deep.
   std::shared_ptr<const RunRecord> paused_run = {};

@@ -76,6 +76,7 @@ struct Transition {
 
     if (!state.predecessor) return;
     state.scaled = state.predecessor->scaled;
+    state.has_inherited_stop = state.predecessor->at_stop.has_value();
     state.may_have_missed_exit = !state.scaled.empty();
     // Inherit only those undo actions of the predecessor for which this run has a step.
     for (const auto& type : playbook::action_types()) {
@@ -107,6 +108,12 @@ struct Transition {
         state.at_last_stop = before.at_stop;
       } else {
         state.before[node] = before;
+      }
+      if (!state.has_inherited_stop || node != state.predecessor->node_in_progress) continue;
+      if (before.at_stop) {
+        state.has_inherited_stop = false;
+      } else {
+        state.before[node].at_stop = state.predecessor->at_stop;
       }
     }
   }
@@ -195,8 +202,11 @@ struct Transition {
     // The gate has verified the data, so later losses are not attributed to this restart.
     const auto before = state.before.find(step->node);
     if (before != state.before.end() && step->gate &&
-        std::ranges::contains(step->gate->conditions, kNoDataLost))
+        std::ranges::contains(step->gate->conditions, kNoDataLost)) {
       before->second.at_stop.reset();
+      if (state.predecessor && step->node == state.predecessor->node_in_progress)
+        state.has_inherited_stop = false;
+    }
   }
 
   void operator()(const StepFailed& failure) const {
@@ -490,6 +500,12 @@ RunRecord record_of(const RunState& state) {
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
+  if (state.has_inherited_stop && record.node_in_progress == earlier.node_in_progress) {
+    record.at_stop = earlier.at_stop;
+  } else if (const auto own = state.before.find(record.node_in_progress);
+             own != state.before.end()) {
+    record.at_stop = own->second.at_stop;
+  }
 
   // Omit failures that a new run handles itself: it rechecks pending and temporary nodes, and
   // repeats staging and maintenance commands.

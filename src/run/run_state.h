@@ -86,10 +86,11 @@ struct RunState {
   std::map<std::string, NodePhase> nodes;  // progress by node name
   // The undo action (ActionType::undo) for each cluster-wide change that may still be in effect.
   std::vector<std::string> undo;
-  std::optional<RunRecord> predecessor;    // unfinished run that this run took over
-  std::optional<RunRecord> paused_run;     // run that stays paused during this run
-  bool is_recorded = false;                // the run record is stored in the cluster
-  bool has_recovered_node = false;         // since the run was started or resumed
+  bool has_inherited_stop = false;       // the predecessor's RunRecord::at_stop is not compared yet
+  std::optional<RunRecord> predecessor;  // unfinished run that this run took over
+  std::optional<RunRecord> paused_run;   // run that stays paused during this run
+  bool is_recorded = false;              // the run record is stored in the cluster
+  bool has_recovered_node = false;       // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback
   bool request_is_from_elsewhere = false;  // `request` came from another terminal
   actions::ScaledGroups scaled;            // groups whose replica count must be restored

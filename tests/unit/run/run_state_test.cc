@@ -221,6 +221,30 @@ TEST_CASE("state recorded at a server stop extends the baseline, and a loss surv
   CHECK(nodes.at("B").lost.empty());
 }
 
+TEST_CASE("a run that takes over keeps the state before the last stop, as far as the record fits") {
+  cluster::JetStreamBaseline held{.requests = {{"A0", 7}}};
+  for (int i = 0; i < 5000; ++i)
+    held.streams["APP/S" + std::to_string(i)] = {.messages = 1};
+  held.streams["Z/ONLY"] = {.messages = 5, .storage = cluster::Storage::one_disk, .leader = "A"};
+  held.consumers["Z/ONLY/DUR"] = {.ack_floor = 3};
+  const auto stored = to_json(run::RunRecord{.node_in_progress = "A", .at_stop = held});
+  CHECK(stored.dump().size() < 200'000);
+  const auto record = run::record_from_json(stored);
+  REQUIRE(record);
+
+  EventBuilder builder;
+  builder.add_event(
+      {.data = run::RunStarted{.steps = builder.state().steps, .predecessor = *record}});
+  builder.add_event(
+      {.data = run::BaselineRecorded{{{"A", before("A1", 1)}, {"B", before("B1", 2)}}}});
+  const auto& inherited = builder.state().before.at("A").at_stop;
+  REQUIRE(inherited);
+  CHECK(inherited->streams.at("Z/ONLY") == held.streams.at("Z/ONLY"));
+  CHECK(inherited->consumers == held.consumers);
+  CHECK_FALSE(builder.state().before.at("B").at_stop);
+  CHECK(run::record_of(builder.state()).at_stop == inherited);  // for the next takeover
+}
+
 TEST_SUITE_END();
 
 TEST_SUITE_BEGIN("run: rollback steps");
