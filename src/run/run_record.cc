@@ -2,6 +2,7 @@
 #include "run/run_record.h"
 
 #include "nats/version.h"
+#include "run/baseline.h"
 
 #include <algorithm>
 #include <array>
@@ -66,6 +67,9 @@ Json to_json(const RunRecord& record) {
        {"scaled", actions::scaled_groups_to_json(scaled)},
        {"unlisted_groups", unlisted}});
   if (record.paused_run) json.set("paused_run", to_json(*record.paused_run));
+  if (record.at_stop)
+    json.set("at_stop",
+             to_record_json(*record.at_stop, record.node_in_progress, json.dump().size()));
   return json;
 }
 
@@ -86,6 +90,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
                    .unlisted_groups = json["unlisted_groups"].unsigned_integer()};
   for (const auto& [node, id] : json["server_ids"].fields())
     record.server_ids[node] = id.text();
+  if (json["at_stop"].is_object()) record.at_stop = jetstream_from_json(json["at_stop"]);
   // The version becomes part of a command that natsctl suggests.
   if (!record.previous_release.empty() && !nats::Version::parse(record.previous_release))
     return base::Error(base::ErrorCode::invalid, "the record has an invalid previous version");
