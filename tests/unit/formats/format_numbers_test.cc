@@ -56,6 +56,10 @@ run::RunRecord make_full_record() {
   auto& scaled = record.scaled["APP/ORDERS"];
   scaled.replicas = 1;
   scaled.scaled_to = 3;
+  record.at_stop = {.streams = {{"APP/ORDERS", {}}},
+                    .consumers = {{"APP/ORDERS/DUR", {}}},
+                    .requests = {{"ID", 0}},
+                    .has_clients = true};
   record.paused_run = std::make_shared<const run::RunRecord>();
   return record;
 }
