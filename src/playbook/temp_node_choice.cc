@@ -2,6 +2,7 @@
 #include "playbook/temp_node_choice.h"
 
 #include "plan/temp_node.h"
+#include "rules/changes.h"
 
 #include <algorithm>
 
@@ -24,7 +25,7 @@ bool has_no_advertising(const plan::ClusterView& view) {
   return members > 1;
 }
 
-TempNodeChoice choose_by_cluster_size(const plan::Plan& plan) {
+TempNodeChoice choose_by_cluster_size(const plan::Plan& plan, const plan::ClusterView& view) {
   const auto& name = plan.temp_node->node.name;
   const auto members = plan.nodes_of_cluster(plan.cluster_of(name));
   if (members.size() == 1) {
@@ -33,7 +34,9 @@ TempNodeChoice choose_by_cluster_size(const plan::Plan& plan) {
                         name,
                         members.front()->name)};
   }
-  if (members.size() < kMinNodesWithoutTempNode)
+  // A restarted member dials its peer at once, but not the temporary node (config::routes_to).
+  const bool connects_late = rules::kRedialsDiscoveredRoute.is_missing_in(plan.release.version);
+  if (members.size() < kMinNodesWithoutTempNode && !(connects_late && view.total_clients() > 0))
     return {true, name + " is used: otherwise a restart would leave only one server running"};
   return {false,
           name + " is not used: moving clients to the existing servers loses fewer messages"};
@@ -102,7 +105,7 @@ TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView&
                 " is not used: the servers do not advertise their peers (cluster.no_advertise), so "
                 "clients would not discover it"};
   }
-  return choose_by_cluster_size(plan);
+  return choose_by_cluster_size(plan, view);
 }
 
 TempNodeChoice choose_temp_node_without_upgrades(const plan::Plan& plan,

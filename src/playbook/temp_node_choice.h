@@ -18,7 +18,8 @@ struct TempNodeChoice {
 
 // Decides whether the temporary node should serve clients, based on `temp_node.use`. With `auto`,
 // the node serves clients only if a restart would otherwise leave at most one server running; in
-// larger clusters, the extra node increases message loss (tests/bench/README.md). It is not used
+// larger clusters, the extra node increases message loss (tests/bench/README.md). So does a node
+// before 2.14.6 next to two members, whose clients miss messages of a restarted one. It is not used
 // if the servers do not advertise their peers, because clients would not discover it. A temporary
 // node that is already running is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);

@@ -22,12 +22,12 @@ struct Cluster {
   plan::ClusterView view;
 
   explicit Cluster(const std::map<std::string, int>& clients) {
-    plan.release.version = "2.10.29";
+    plan.release.version = "2.14.11";
     for (const auto& [name, count] : clients) {
       plan.nodes.push_back(
           {.name = name, .client = {"127.0.0.1", 4222}, .monitor = {"127.0.0.1", 8222}});
       view.nodes[name] = {
-          .reachable = true, .version = "2.10.27", .clients = count, .healthy = true};
+          .reachable = true, .version = "2.14.10", .clients = count, .healthy = true};
     }
     plan.temp_node.emplace();
     plan.temp_node->node.name = "C";
@@ -168,16 +168,16 @@ TEST_SUITE("playbook: compiler") {
 
   TEST_CASE("exactly the upgraded nodes have recovery steps") {
     Cluster cluster({{"A", 1}, {"B", 1}});
-    cluster.view.nodes["B"].version = "2.10.29";
+    cluster.view.nodes["B"].version = "2.14.11";
     const auto steps = cluster.make_preview().steps;
     CHECK(steps.recovery.size() == 1);
     CHECK(steps.recovery.at("A").front().id == "recover/A/revert-release");
-    CHECK(steps.skipped == std::vector<playbook::Skipped>{{"B", "B already runs 2.10.29"}});
+    CHECK(steps.skipped == std::vector<playbook::Skipped>{{"B", "B already runs 2.14.11"}});
   }
 
   TEST_CASE("an unreachable node does not count as upgraded") {
     Cluster cluster({{"A", 1}});
-    cluster.view.nodes["A"] = {.reachable = false, .version = "2.10.29"};
+    cluster.view.nodes["A"] = {.reachable = false, .version = "2.14.11"};
     CHECK(cluster.order({}) == Names{"A"});
   }
 
@@ -221,7 +221,7 @@ TEST_SUITE("playbook: built-in playbooks") {
   TEST_CASE("restart: every node is restarted although it runs the release") {
     Cluster cluster({{"A", 1}, {"B", 2}});
     for (auto& [name, node] : cluster.view.nodes)
-      node.version = "2.10.29";
+      node.version = "2.14.11";
     CHECK(cluster.make_preview().steps.skipped.size() == 2);
     const auto steps = cluster.make_preview("restart").steps;
     CHECK(steps.skipped.empty());
@@ -316,9 +316,16 @@ TEST_SUITE("playbook: order of nodes") {
 
 TEST_SUITE("playbook: temporary node") {
   TEST_CASE("auto uses a temporary node if a restart would leave only one server running") {
-    const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
-    CHECK(preview.steps.temp_node.starts_with(
+    Cluster cluster({{"A", 50}, {"B", 50}});
+    cluster.plan.release.version = "2.14.6";
+    CHECK(cluster.make_preview().steps.temp_node.starts_with(
         "C is used: otherwise a restart would leave only one server"));
+  }
+
+  TEST_CASE("auto moves no clients to a temporary node that connects late to a restarted member") {
+    Cluster cluster({{"A", 50}, {"B", 50}});
+    cluster.plan.release.version = "2.14.5";
+    CHECK(cluster.make_preview().steps.temp_node.starts_with("C serves no clients"));
   }
 
   TEST_CASE("auto uses no temporary node if no server would advertise it") {
@@ -366,7 +373,7 @@ TEST_SUITE("playbook: temporary node") {
   TEST_CASE("a leftover temporary node is removed when all members are upgraded") {
     Cluster cluster({{"A", 1}, {"B", 1}});
     for (auto& [name, node] : cluster.view.nodes)
-      node = {.reachable = true, .version = "2.10.29"};
+      node = {.reachable = true, .version = "2.14.11"};
     CHECK(ids(cluster.make_preview().steps) == Names{"cluster/preflight",
                                                      "cluster/compare-interest",
                                                      "cluster/verify",

@@ -1,7 +1,7 @@
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: demo
-release: { version: 2.10.29, binary: /opt/nats/2.10.29/nats-server }
+release: { version: 2.14.11, binary: /opt/nats/2.14.11/nats-server }
 defaults:
   monitor: { port: 8222 }
 nodes:
