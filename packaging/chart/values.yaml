@@ -37,7 +37,7 @@ webhook:
   enabled: true
   # The API server must be able to reach this port of the Pods. A private GKE cluster allows only 443 and 10250 by default.
   port: 8443
-  # After this timeout, an eviction is allowed regardless of cluster health. Keep it below your provider's drain timeout.
+  # After this timeout, an eviction is allowed unless it would erase messages. Keep it below your provider's drain timeout.
   evictionTimeout: 10m
   # By default, Helm generates a certificate on first install. Argo CD needs deterministic rendering, so use one of these options.
   # Let cert-manager issue the certificate:

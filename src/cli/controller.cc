@@ -41,7 +41,7 @@ Command controller_command() {
             ->type_name("NAME");
         app.add_option("--eviction-timeout",
                        options->eviction_timeout,
-                       "Maximum time to delay a Pod eviction; default 10m")
+                       "Maximum time to delay a Pod eviction that erases no messages; default 10m")
             ->type_name("DURATION");
         return [options](const Globals& globals) {
           return controller::run_controller(globals, *options);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/workers.h"
 #include "controller/decision.h"
+#include "controller/eviction_loss.h"
 #include "controller/pod_monitoring.h"
 #include "playbook/maintenance.h"
 
@@ -52,7 +53,10 @@ Json review_eviction(const std::string& name,
 
   const bool is_prepared =
       status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);
-  if (record_request_and_check_timeout(*pod, admission) || is_prepared) return admitted();
+  if (record_request_and_check_timeout(*pod, admission) || is_prepared) {
+    const auto hold = fetch_eviction_hold(workload.set, *pod);
+    return hold.empty() ? admitted() : denied(kTooManyRequests, hold);
+  }
   return denied(kTooManyRequests,
                 fmt::format("{} is not safe to evict yet. {}",
                             name,

@@ -21,7 +21,7 @@ struct Eviction {
 };
 
 // Tracks pending evictions by Pod UID. Once the time limit has elapsed since the first request, the
-// eviction is allowed even if the Pod is not safe to evict, so a node drain never hangs (invariant I27).
+// eviction is allowed even if the Pod is not safe to evict, unless it would erase messages (eviction_loss.h).
 //
 // Anyone who can reach the webhook can send a request. To keep forged requests from running down
 // the timer in advance, the timer is reset when the node starts draining or the client stops

@@ -5,13 +5,14 @@
 
 namespace controller {
 
-base::Result<base::Json> fetch_endpoint(const platform::Pod& pod, const std::string& path) {
+base::Result<base::Json> fetch_endpoint(const platform::Pod& pod,
+                                        const std::string& path,
+                                        std::size_t max_bytes) {
   constexpr int kDefaultPort = 8222;
-  constexpr std::size_t kMaxBytes = 1024 * 1024;
   if (!pod.running) return base::Error(base::ErrorCode::not_found, "the Pod is not running");
 
   net::HttpClient::Server server{
-      .host = pod.address, .port = kDefaultPort, .max_response_bytes = kMaxBytes};
+      .host = pod.address, .port = kDefaultPort, .max_response_bytes = max_bytes};
   const auto& spec = pod.object["spec"];
   const auto container = platform::server_container(spec);
   for (const auto& port : platform::container_in(spec, container)["ports"].items()) {

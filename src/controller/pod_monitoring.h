@@ -8,6 +8,8 @@
 namespace controller {
 
 // Requests an endpoint such as "/varz" from the Pod's monitoring port, with a three-second timeout.
-base::Result<base::Json> fetch_endpoint(const platform::Pod& pod, const std::string& path);
+base::Result<base::Json> fetch_endpoint(const platform::Pod& pod,
+                                        const std::string& path,
+                                        std::size_t max_bytes = 1024 * 1024);
 
 }  // namespace controller

@@ -7,6 +7,7 @@
 #include "base/wait.h"
 #include "controller/announcement.h"
 #include "controller/earlier_status.h"
+#include "controller/eviction_loss.h"
 #include "findings/acceptances.h"
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/template_sources.h"
@@ -209,6 +210,10 @@ void Reconciler::review_evictions(const Workload& workload) {
       evictions_.cancel(pod.uid, now);
     } else if (now - eviction->first >= evictions_.limit() && workload.status.prepared != pod.uid &&
                std::exchange(timed_out_[pod.name], eviction->first) != eviction->first) {
+      if (const auto hold = fetch_eviction_hold(workload.set, pod); !hold.empty()) {
+        announce(workload, "EvictionBlocked", hold, true);
+        continue;
+      }
       announce(
           workload,
           "EvictionTimedOut",
@@ -430,11 +435,12 @@ void Reconciler::reconcile(Workload& workload) {
 void Reconciler::start_when_due(Workload& workload, Job job, bool is_urgent) {
   auto& tracking = tracking_[workload.set.name];
   const auto& attempts = tracking.attempts;
-  // The eviction will happen anyway, so draining despite the risks is better than not draining.
-  const bool takes_risks = is_urgent && !job.evicted.empty() && !attempts.risks.empty();
-  if (base::current_clock().now() < attempts.due &&
-      !(takes_risks && attempts.count < kMaxUrgentAttempts))
-    return;
+  const bool is_due = base::current_clock().now() >= attempts.due;
+  // If the eviction will happen anyway, draining despite the risks is better than not draining.
+  const bool takes_risks = is_urgent && !job.evicted.empty() && !attempts.risks.empty() &&
+                           (is_due || attempts.count < kMaxUrgentAttempts) &&
+                           fetch_eviction_hold(workload.set, *next_eviction(workload)).empty();
+  if (!is_due && !takes_risks) return;
   if (!publish(workload)) return;  // the run reads the outdated containers there
   if (takes_risks) {
     job.accept.insert(job.accept.end(), attempts.risks.begin(), attempts.risks.end());

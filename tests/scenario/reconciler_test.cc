@@ -96,13 +96,14 @@ struct ManagedSet {
         R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
                          "creationTimestamp":"2026-01-01T12:00:00Z",
                          "ownerReferences":{4}}},
-             "status":{{"conditions":[{{"type":"Ready","status":"{3}"}}],
+             "status":{{"podIP":"{5}","conditions":[{{"type":"Ready","status":"{3}"}}],
                         "containerStatuses":[{{"name":"nats","containerID":"{2}","state":{{"running":{{}}}}}}]}}}})",
         ordinal,
         is_slow || is_pending ? revision : revision_of_pods,
         uids.at(ordinal),
         is_slow ? "False" : "True",
-        owners));
+        owners,
+        simulation.scripted_server ? "scripted.example" : ""));
     object.set("spec", pod_template(revision_of_pods)["spec"]);
     if (is_pending) object.set("status", *Json::parse(pending_status));
     return object;
@@ -802,5 +803,30 @@ TEST_SUITE("reconciler") {
     }
     CHECK(simulation.world.clock.now() - start >= 5min);
     CHECK(simulation.world.clock.now() - start < 6min);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: no timeout takes the risk of erasing a stream") {
+    simulation.scripted_server = [](const net::HttpRequest&) {
+      return net::HttpResponse{
+          .status = 200, .body = R"({"memory":90,"accounts":1,"account_details":[{"name":"APP",
+            "stream_detail":[{"name":"CACHE","config":{"storage":"memory","num_replicas":1},
+                              "state":{"messages":3}}]}]})"};
+    };
+    const auto start = simulation.world.clock.now();
+    while (simulation.world.clock.now() - start < 15min) {
+      evict("uid-1");
+      reconciler.has_run() ? end_run(run::Reason::findings, {"memory-only-data:APP/CACHE"})
+                           : step(5s);
+    }
+    CHECK(std::ranges::count(events, "EvictionBlocked") == 1);
+    CHECK_FALSE(std::ranges::contains(events, "RisksTaken"));
+    CHECK_FALSE(std::ranges::contains(events, "EvictionTimedOut"));
+    REQUIRE(runs.size() > 1);
+    CHECK_FALSE(runs.back().has("--accept=memory-only-data:APP/CACHE"));
+
+    annotations.set("natsctl/accept", "memory-only-data:APP/CACHE");
+    if (reconciler.has_run()) end_run(run::Reason::findings);
+    step();
+    CHECK(runs.back().has("--accept=memory-only-data:APP/CACHE"));
   }
 }

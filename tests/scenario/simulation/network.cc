@@ -200,6 +200,7 @@ net::HttpResponse Simulation::request(const plan::Address& server,
                                       const net::HttpRequest& request) {
   using Failure = net::HttpResponse::Failure;
   if (server.host == "mirror.example") return serve_file("mirror" + request.path);
+  if (server.host == "scripted.example") return scripted_server(request);
   const auto host = listener_of(world, server);
   if (!host)
     return {host.error().code == ErrorCode::refused ? Failure::refused : Failure::unreachable,

@@ -15,6 +15,7 @@ class Simulation final : base::Commands, net::Network, platform::Hosts, output::
   World world;
   std::deque<std::string> replies;  // of the operator; none: there is no terminal
   std::function<net::HttpResponse(const net::HttpRequest&)> kubernetes;
+  std::function<net::HttpResponse(const net::HttpRequest&)> scripted_server;  // at scripted.example
   std::function<base::CommandResult(const std::vector<std::string>& argv)> kubectl;
   std::function<int(const std::string& script)> shell = [](const std::string&) {
     return 127;

@@ -2,12 +2,14 @@
 #include "controller/admission.h"
 #include "controller/decision.h"
 #include "controller/run_output.h"
+#include "net/nats_connection.h"
 #include "playbook/maintenance.h"
 #include "run/event.h"
 #include "tests/support/certificates.h"
 #include "tests/support/ports.h"
 #include "tests/support/scripted_server.h"
 #include "tests/support/server_process.h"
+#include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -304,6 +306,58 @@ TEST_SUITE("controller: admission") {
       now += 5min;
     }
     CHECK(admits("natsctl-b"));
+  }
+
+  TEST_CASE_FIXTURE(Namespace,
+                    "an eviction that would erase messages is not allowed by a timeout") {
+    const support::TempDir store;
+    const support::ServerProcess server(
+        {.release = support::Release::real("2.10"),
+         .config = fmt::format("jetstream {{ store_dir: '{}' }}", store.path().string()),
+         .monitored = true});
+    const auto mount_store = [&](const std::string& volume) {
+      workload().pods[0].address = "127.0.0.1";
+      workload().pods[0].object = *Json::parse(fmt::format(
+          R"({{"spec":{{"volumes":[{{"name":"store","{}":{{}}}}],"containers":[{{"name":"nats",
+              "volumeMounts":[{{"name":"store","mountPath":"{}"}}],
+              "ports":[{{"name":"monitor","containerPort":{}}}]}}]}}}})",
+          volume,
+          store.path().string(),
+          server.monitor_port()));
+    };
+    net::ConnectSettings settings;
+    settings.servers = {fmt::format("nats://127.0.0.1:{}", server.port())};
+    const auto client = net::NatsConnection::open(settings);
+    REQUIRE(client);
+    const auto request = [&](const std::string& subject, const std::string& data) {
+      const auto response = (*client)->request(subject, data, 10s);
+      REQUIRE((response && !response->data.contains("\"error\"")));
+    };
+    request("$JS.API.STREAM.CREATE.CACHE", R"({"name":"CACHE","storage":"memory"})");
+    request("$JS.API.STREAM.CREATE.LOGS", R"({"name":"LOGS"})");
+    request("LOGS", "line");
+
+    mount_store("persistentVolumeClaim");
+    for (const auto end = now + 10min; now < end; now += 1min)
+      CHECK_FALSE(admits("nats-0"));
+    CHECK(admits("nats-0"));
+
+    std::string risk;
+    SUBCASE("in memory") {
+      request("CACHE", "value");
+      risk = "memory-only-data:$G/CACHE";
+    }
+    SUBCASE("outside a volume") {
+      mount_store("emptyDir");
+      risk = "store-not-persistent:$G/LOGS";
+    }
+    const auto response = review(R"("subResource":"eviction","name":"nats-0")");
+    CHECK_FALSE(response["allowed"].boolean());
+    CHECK(response["status"]["message"].text().contains("add " + risk + " to the annotation"));
+    set_annotations(R"({"natsctl/accept":"memory-only-data:OTHER"})");
+    CHECK_FALSE(admits("nats-0"));
+    set_annotations(Json::object({{"natsctl/accept", risk}}).dump());
+    CHECK(admits("nats-0"));
   }
 
   TEST_CASE("streams are counted on the Pod's monitoring port, with or without TLS") {
