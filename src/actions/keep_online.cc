@@ -12,6 +12,7 @@
 #include "cluster/io/compare_streams.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
+#include "cluster/scaling_budget.h"
 #include "config/group_limits.h"
 
 #include <algorithm>
@@ -62,19 +63,31 @@ Result<ActionStatus> has_nothing_to_restore(Context& context) {
 // ---- add-replicas
 
 // Decides, one candidate at a time, which groups can be kept online. Covers what the preflight
-// checks cannot see: account tier limits and access through the temporary node.
+// checks cannot see: account tier limits, access through the temporary node, and the run record.
 class CandidateFilter {
  public:
-  explicit CandidateFilter(const Context& context) : access_(context.plan, context.poller) {}
+  explicit CandidateFilter(const Context& context) : access_(context.plan, context.poller) {
+    for (const auto& [key, original] : context.scaled)
+      recorded_bytes_ += size_in_record(original);
+  }
 
   // Returns why the group is not kept online; empty if it is.
   Result<std::string> find_obstacle(const cluster::RaftGroupView& group) {
     if (const auto permitted = access_.check(group); !permitted) return permitted.error().what;
-    if (!group.consumer.empty() || TRY(fits_tier(group))) return std::string();
-    return std::string("three replicas would exceed the account's R3 tier limits");
+    const auto bytes = recorded_bytes_ + size_in_record(original_state_of(group));
+    if (bytes > cluster::kMaxBytesOfRecordedGroups)
+      return std::string("the run record is full, so a takeover could not scale it back down");
+    if (group.consumer.empty() && !TRY(fits_tier(group)))
+      return std::string("three replicas would exceed the account's R3 tier limits");
+    recorded_bytes_ = bytes;
+    return std::string();
   }
 
  private:
+  static std::size_t size_in_record(const ScaledGroup& original) {
+    return scaled_groups_to_json({{{}, original}}).dump().size();
+  }
+
   // A tiered account has separate limits for each replica count, which monitoring does not report.
   // Exceeding the R3 limits would make publishes fail.
   Result<bool> fits_tier(const cluster::RaftGroupView& stream) {
@@ -97,6 +110,7 @@ class CandidateFilter {
   cluster::StreamAccess access_;
   std::map<std::string, Json> tiers_;           // by account
   std::map<std::string, std::uint64_t> added_;  // bytes of the earlier candidates
+  std::size_t recorded_bytes_ = 0;
 };
 
 // Adds the candidates that can be kept online to context.scaled. Returns only the failures that the

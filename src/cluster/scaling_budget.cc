@@ -27,7 +27,8 @@ ScalingBudget::ScalingBudget(const plan::Plan& plan,
   const auto largest_stream = 2 * plan.policy.jetstream.keep_online_max_size;
   remaining_ = {.groups = std::max(kMinGroups, carried.groups / kReplicasPerScaledGroup),
                 .disk = std::max({kMinDisk, largest_stream, carried.disk / 2}),
-                .memory = std::max({kMinMemory, largest_stream, carried.memory / 2})};
+                .memory = std::max({kMinMemory, largest_stream, carried.memory / 2}),
+                .record = kMaxBytesOfRecordedGroups};
 
   for (const auto& [key, group] : groups) {
     if (scaled.contains(key)) charge(group);
@@ -35,11 +36,16 @@ ScalingBudget::ScalingBudget(const plan::Plan& plan,
 }
 
 ScalingBudget::Amount ScalingBudget::cost_of(const RaftGroupView& group) {
-  Amount cost{.groups = 1};
+  constexpr std::uint64_t kMaxBytesBesidesNames = 80;  // of actions::scaled_groups_to_json()
+  const auto entry =
+      group.key().size() + group.replicas.front().node.size() + kMaxBytesBesidesNames;
+  Amount cost{.groups = 1, .record = entry};
   if (!group.consumer.empty()) return cost;
   const auto& stream = *group.replicas.front().stream;
   for (const auto& consumer : stream.consumer_detail) {
-    if (!consumer.config.durable_name.empty()) ++cost.groups;
+    if (consumer.config.durable_name.empty()) continue;
+    ++cost.groups;
+    if (consumer.config.num_replicas > 0) cost.record += entry + consumer.name.size();
   }
   // A stream that is already scaled counts as a former R1 stream.
   (group.is_in_memory() ? cost.memory : cost.disk) =
@@ -53,8 +59,9 @@ bool ScalingBudget::is_charged(const RaftGroupView& group) const {
 
 bool ScalingBudget::allows(const RaftGroupView& group) const {
   const auto cost = cost_of(group);
-  return is_charged(group) || (cost.groups <= remaining_.groups && cost.disk <= remaining_.disk &&
-                               cost.memory <= remaining_.memory);
+  return is_charged(group) ||
+         (cost.groups <= remaining_.groups && cost.disk <= remaining_.disk &&
+          cost.memory <= remaining_.memory && cost.record <= remaining_.record);
 }
 
 void ScalingBudget::charge(const RaftGroupView& group) {
@@ -64,6 +71,7 @@ void ScalingBudget::charge(const RaftGroupView& group) {
   remaining_.groups -= std::min(cost.groups, remaining_.groups);
   remaining_.disk -= std::min(cost.disk, remaining_.disk);
   remaining_.memory -= std::min(cost.memory, remaining_.memory);
+  remaining_.record -= std::min(cost.record, remaining_.record);
 }
 
 }  // namespace cluster

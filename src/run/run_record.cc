@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/run_record.h"
 
+#include "cluster/scaling_budget.h"
 #include "nats/version.h"
 #include "run/baseline.h"
 
@@ -14,8 +15,6 @@ namespace run {
 namespace {
 
 using base::Json;
-
-constexpr std::size_t kMaxBytesOfGroups = 180'000;  // see platform::StoredRecord
 
 // In the order of Direction.
 constexpr auto kDirections = std::to_array<std::string_view>({"unknown", "forward", "rollback"});
@@ -40,7 +39,7 @@ actions::ScaledGroups groups_that_fit(const actions::ScaledGroups& all) {
     for (const auto& entry : all) {
       if (entry.second.group.consumer.empty() != streams) continue;
       bytes += actions::scaled_groups_to_json({entry}).dump().size();
-      if (bytes > kMaxBytesOfGroups) return some;
+      if (bytes > cluster::kMaxBytesOfRecordedGroups) return some;
       some.insert(entry);
     }
   }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/jetstream/replica_conflicts.h"
+#include "actions/jetstream/scaling.h"
 #include "actions/verify_content.h"
 #include "cluster/replication.h"
+#include "cluster/scaling_budget.h"
 #include "tests/support/jetstream_fixture.h"
 
 #include <doctest/doctest.h>
@@ -109,6 +111,24 @@ TEST_SUITE("streams") {
     CHECK(count_scaled(5, {}, kGiB) == 4);
     CHECK(count_scaled(40, {}, kGiB) == 10);
     CHECK(count_scaled(5, {.storage = "memory"}, kGiB) == 1);
+  }
+
+  TEST_CASE("the scaling budget admits no more streams than the run record can hold") {
+    std::vector<FakeStream> streams;
+    for (int i = 0; i < 100; ++i)
+      streams.push_back(
+          {.name = fmt::format("{:0>3000}", i), .copies = {"A"}, .leader = "A", .replicas = 1});
+    JetStreamFixture fixture(streams);
+    fixture.show([](const std::string&, nats::Jsz& jsz) { jsz.config.max_storage = UINT64_MAX; });
+    const auto now = fixture.now();
+    actions::ScaledGroups scaled;
+    for (const auto& candidate : cluster::replication_candidates(fixture.plan, now)) {
+      if (candidate.obstacle.empty())
+        scaled[candidate.key] = actions::original_state_of(candidate.group);
+    }
+    const auto bytes = actions::scaled_groups_to_json(scaled).dump().size();
+    CHECK(bytes <= cluster::kMaxBytesOfRecordedGroups);
+    CHECK(bytes > cluster::kMaxBytesOfRecordedGroups * 9 / 10);
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "replicas are added only where max_bytes can be reserved") {
