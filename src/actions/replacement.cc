@@ -5,6 +5,7 @@
 #include "actions/clients/lame_duck_mode.h"
 #include "actions/clients/reconnects.h"
 #include "actions/common/server.h"
+#include "actions/jetstream/health_checks.h"
 #include "actions/jetstream/meta_peers.h"
 #include "actions/jetstream/replica_readings.h"
 #include "actions/jetstream/replicas.h"
@@ -18,6 +19,7 @@
 #include "platform/machine.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/core.h>
 
@@ -94,6 +96,13 @@ class Evacuation {
     const auto groups = cluster::raft_groups(now);
     const auto streams = cluster::streams_on(groups, server_);
     if (streams.empty()) return true;
+
+    const auto is_exposed = [&](const cluster::RaftGroupView* stream) {
+      return !requested_.contains(stream->key()) &&
+             is_exposed_to_health_checks(now, *stream, server_);
+    };
+    if (std::ranges::any_of(streams | std::views::take(kMaxMoves), is_exposed))
+      TRY(wait_for_gap_in_health_checks(context_, server_));
 
     std::uint64_t left = 0;
     std::vector<std::string> names;

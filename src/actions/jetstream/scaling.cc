@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/jetstream/scaling.h"
 
+#include "actions/jetstream/health_checks.h"
 #include "actions/jetstream/meta_snapshot.h"
 #include "actions/jetstream/replica_conflicts.h"
 #include "actions/jetstream/replica_readings.h"
@@ -57,6 +58,29 @@ Result<bool> may_scale(const ScaledGroup& original, Count count, const base::Jso
   return Error(ErrorCode::invalid, original.leader + " is no longer the leader");
 }
 
+// Groups `keys` by the server whose health checks the change must avoid, or else under "". A repair
+// avoids them when it scales down too, so that it fails before it has removed replicas.
+std::map<std::string, GroupKeys> split_by_exposed_server(const Context& context,
+                                                         const GroupKeys& keys,
+                                                         Count count) {
+  const auto now = context.poller.cached();
+  const auto groups = cluster::shared_raft_groups(now);
+  // That is all that natsctl selects by itself on these versions.
+  const bool is_erased_anyway = context.step.type().effect == playbook::Effect::adds_replicas &&
+                                !context.plan.policy.jetstream.keep_online;
+  std::map<std::string, GroupKeys> batches;
+  for (const auto& key : keys) {
+    const auto& original = context.scaled.at(key);
+    const bool grows = count == &ScaledGroup::scaled_to && original.replicas == 1;
+    const bool is_exposed = !is_erased_anyway && (grows || original.scaled_to == 1) &&
+                            groups->contains(key) &&
+                            groups->at(key).expected_replicas() != original.*count &&
+                            is_exposed_to_health_checks(now, groups->at(key), original.leader);
+    batches[is_exposed ? original.leader : ""].insert(key);
+  }
+  return batches;
+}
+
 Result<Failures> set_replica_counts(Context& context,
                                     const GroupKeys& keys,
                                     Count count,
@@ -77,13 +101,23 @@ Result<Failures> set_replica_counts(Context& context,
     return original.group.consumer.empty() && original.has_grown() != is_restore;
   });
   const cluster::Poller::ScalingGuard guard(context.poller);
-  auto failures =
-      TRY(retry_for_groups(context,
-                           {is_restore ? "restoring replicas" : "changing replica counts",
-                            grows_streams ? Concurrency::scale_ups : Concurrency::requests},
-                           keys,
-                           kScaleRequestTimeout,
-                           scale));
+  Failures failures;
+  for (const auto& [node, batch] : split_by_exposed_server(context, keys, count)) {
+    const auto gap = node.empty() ? Result<void>() : wait_for_gap_in_health_checks(context, node);
+    if (!gap) {
+      TRY(base::check_canceled());
+      for (const auto& key : batch)
+        failures[key] = gap.error().what;
+      continue;
+    }
+    failures.merge(
+        TRY(retry_for_groups(context,
+                             {is_restore ? "restoring replicas" : "changing replica counts",
+                              grows_streams ? Concurrency::scale_ups : Concurrency::requests},
+                             batch,
+                             kScaleRequestTimeout,
+                             scale)));
+  }
   failures.merge(TRY(wait_for_replicas(context, without_failed(context, keys, failures), timeout)));
   return failures;
 }

@@ -238,9 +238,8 @@ struct Poller::State {
     follower_wakeup.notify_one();
     const auto connections =
         pollers.size() > kMaxNodesWithSeveralConnections ? Connections::one : Connections::several;
-    const auto health = scaling_guards > 0 && may_reset_replicas(poller.latest)
-                            ? HealthCheck::server_only
-                            : HealthCheck::full;
+    const auto health = scaling_guards > 0 && may_reset_replicas(poller.latest) ? HealthCheck::reuse
+                                                                                : HealthCheck::full;
     const auto started = base::current_clock().now();
     lock.unlock();
     auto sample = cluster::take_sample(

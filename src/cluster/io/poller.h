@@ -70,7 +70,7 @@ class Poller {
 
   // Hold one while streams or consumers get new replicas. Some versions erase a consumer if /healthz
   // checks it at that moment (rules::kHealthCheckResetsReplicas). Until the guard is destroyed, polls
-  // ask a healthy server of such a version only for its own health, without streams and consumers.
+  // do not request /healthz from a healthy server of such a version, so it counts only others.
   // Call fetch() before the change, so that no earlier request is still in flight.
   class ScalingGuard {
    public:

@@ -260,7 +260,7 @@ class Poll {
     history_.round_trip = std::min(duration, history_.round_trip.value_or(duration));
     const bool is_same_process = sample_.varz->server_id == outline_.server_id;
     if (!is_same_process) {
-      skips_assets_ = false;
+      reuses_health_ = false;
       discard_responses();
     }
     sample_.clients = history_.reusable_clients(*sample_.varz, started_);
@@ -334,9 +334,8 @@ class Poll {
   }
 
   Result<nats::Healthz> fetch_health() const {
-    auto options = Json::object();
-    if (skips_assets_) options.set("js-server-only", true);
-    return fetch_endpoint<nats::Healthz>(server_, MonitoringEndpoint::healthz, options);
+    if (reuses_health_) return nats::Healthz{.status = "ok"};
+    return fetch_endpoint<nats::Healthz>(server_, MonitoringEndpoint::healthz, Json::object());
   }
 
   Result<JetStreamSample> fetch_jetstream() const {
@@ -361,8 +360,8 @@ class Poll {
   const base::Time started_ = clock_.now();
   SampleHistory::Outline outline_ = history_.outline;
   std::atomic<std::int64_t> subscriptions_ = outline_.subscriptions;
-  std::atomic<bool> skips_assets_ =
-      options_.health == HealthCheck::server_only && outline_.has_healthy_jetstream;
+  std::atomic<bool> reuses_health_ =
+      options_.health == HealthCheck::reuse && outline_.has_healthy_jetstream;
   Sample sample_;
   bool was_jsz_slow_ = false;
   // Declared last, so that their threads are joined first.

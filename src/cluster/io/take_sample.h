@@ -12,9 +12,9 @@ namespace cluster {
 
 enum class Connections { one, several };
 
-// `server_only` skips the streams and consumers in /healthz, provided that the same process was
-// healthy in the previous poll. A server that is recovering is therefore never taken for healthy.
-enum class HealthCheck { full, server_only };
+// `reuse` sends no request for /healthz, provided that the same process responds and was healthy in
+// the previous poll. A server that is recovering is therefore never taken for healthy.
+enum class HealthCheck { full, reuse };
 
 struct PollOptions {
   Connections connections = Connections::several;

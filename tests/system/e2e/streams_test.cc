@@ -337,6 +337,25 @@ TEST_SUITE("e2e: streams") {
     });
   }
 
+  TEST_CASE("a consumer of 2.10 is scaled only between another program's health checks") {
+    Shop shop("2.10", "2.10");
+    shop.add_stream("FILE", 1);
+    shop.add_consumer("FILE");
+    const int port = shop.testbed.monitor_port(shop.client->leader("FILE"));
+    {
+      const std::jthread prober([&](const std::stop_token& stop) {
+        while (base::current_clock().wait(std::chrono::milliseconds(20), stop))
+          support::http_get(port, "/healthz");
+      });
+      const auto result = shop.testbed.natsctl(shop.restart());
+      CHECK_MESSAGE(result.has("another program keeps requesting /healthz"), result.text);
+      CHECK(support::finds(result.text, "stream-offline", "SHOP/FILE"));
+      CHECK(shop.replicas("FILE") == 1);
+    }
+    CHECK(shop.expect(0, {"resume"}).has("scaled to R3: SHOP/FILE"));
+    CHECK(shop.info("FILE.READER")["ack_floor"]["stream_seq"].integer() == 10);
+  }
+
   TEST_CASE("a stream can be declared again before and after the turn of its server") {
     Shop shop("newest", "newest");
     shop.add_stream("MEMORY", 1, kInMemory);

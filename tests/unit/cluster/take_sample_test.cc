@@ -18,13 +18,11 @@ using cluster::MonitoringEndpoint;
 // A server with JetStream that holds its answers back until it has all expected requests.
 struct GatheringServer : cluster::MonitoringClient {
   base::Result<base::Json> request(MonitoringEndpoint endpoint,
-                                   const base::Json& options,
+                                   const base::Json&,
                                    base::nanoseconds) override {
     std::unique_lock lock(mutex);
     threads.insert(std::this_thread::get_id());
     requests.push_back(endpoint);
-    if (endpoint == MonitoringEndpoint::healthz)
-      has_checked_assets = !options["js-server-only"].boolean();
     arrived.notify_all();
     if (!arrived.wait_for(
             lock, std::chrono::seconds(10), [&] { return requests.size() >= expected; }))
@@ -47,7 +45,6 @@ struct GatheringServer : cluster::MonitoringClient {
 
   cluster::SampleHistory history;
   cluster::HealthCheck health = cluster::HealthCheck::full;
-  bool has_checked_assets = false;
   std::string id = "first";
   std::mutex mutex;
   std::condition_variable arrived;
@@ -59,12 +56,14 @@ struct GatheringServer : cluster::MonitoringClient {
 }  // namespace
 
 TEST_CASE_FIXTURE(GatheringServer,
-                  "a health check skips the streams only on a process that was healthy before") {
+                  "a health check is reused only for a process that was healthy before") {
   const auto checks_assets = [&] {
-    REQUIRE(poll(base::milliseconds(1), 1).error == "");
-    return has_checked_assets;
+    const auto sample = poll(base::milliseconds(1), 1);
+    REQUIRE(sample.error == "");
+    REQUIRE(sample.healthz->ok());
+    return std::ranges::contains(requests, MonitoringEndpoint::healthz);
   };
-  health = cluster::HealthCheck::server_only;
+  health = cluster::HealthCheck::reuse;
   CHECK(checks_assets());
   CHECK_FALSE(checks_assets());
   id = "second";
