@@ -4,6 +4,7 @@
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "playbook/forecast.h"
+#include "playbook/outage.h"
 
 #include <algorithm>
 #include <optional>
@@ -15,11 +16,12 @@ const findings::Kind kStreamCopied(
      .severity = findings::Severity::note,
      .why = "Copying takes time, bandwidth and storage, and can delay the stream's acks.",
      .explanation =
-         "If a restart would erase an R1 or R2 stream or consumer, or take it offline for more "
-         "than about five seconds, natsctl scales it to three replicas, "
-         "and restores the original replica count at the end. On a large cluster, it scales only "
+         "If a restart would erase an R1 or R2 stream or consumer, natsctl scales it to three "
+         "replicas, and restores the original replica count at the end. From 2.15, it also does so "
+         "for an outage of more than about five seconds. On a large cluster, it scales only "
          "as many as the servers can afford. --keep-online or policy.jetstream.keep_online selects "
-         "which ones.\n\nA replacement moves streams off the old server. A repair rebuilds a "
+         "which ones. Before 2.15, an R1 stream can lose messages if its server crashes just after "
+         "it was scaled up.\n\nA replacement moves streams off the old server. A repair rebuilds a "
          "stream's other replicas from a good one."});
 
 const findings::Kind kShortOutage(
@@ -28,9 +30,10 @@ const findings::Kind kShortOutage(
      .why = "Publishers may have to retry while the server restarts.",
      .explanation =
          "This stream or consumer has fewer than three replicas, so it is offline while one of its "
-         "servers restarts. No stored messages are lost. natsctl expects the outage to last at "
-         "most "
-         "five seconds, and adding replicas would be no less disruptive.\n\nIf the server fails to "
+         "servers restarts. No stored messages are lost. Either natsctl expects the outage to last "
+         "at most five seconds, so that adding replicas would be no less disruptive, or a server "
+         "is older than 2.15. On those, a crash just after scaling up can lose messages, so the "
+         "outage lasts as long as in a manual restart.\n\nIf the server fails to "
          "start, the outage lasts until it has been reverted. Use --keep-online for streams that "
          "cannot afford that."});
 
@@ -77,6 +80,9 @@ std::string describe_replicas(const cluster::RaftGroupView& group) {
 std::string remedy_for_obstacle(const std::string& obstacle) {
   if (obstacle == cluster::kStaleReadsObstacle)
     return "If stale reads are preferable to downtime, use --accept stale-reads instead.";
+  if (obstacle == cluster::kCrashObstacle)
+    return "Scale the stream to three replicas. To have that done for the run only, despite the "
+           "danger, use --keep-online.";
   if (obstacle == cluster::kBudgetObstacle)
     return "Memory streams and the busiest streams are scaled first. To choose others, or all, use "
            "--keep-online.";
@@ -92,13 +98,18 @@ bool has_restarted_replica(const Input& input, const cluster::RaftGroupView& gro
 // `obstacle` is set if the group should be scaled, but cannot be.
 findings::Finding report_unprotected(const Input& input,
                                      const cluster::RaftGroupView& group,
-                                     const std::optional<std::string>& obstacle) {
+                                     std::optional<std::string> obstacle) {
   const auto* risk = cluster::restart_risk(group);
   const auto has_short_outage = [&](const cluster::GroupReplica& replica) {
     return !input.plan.is_selected(replica.node) ||
-           input.steps.short_outages.contains(replica.node);
+           playbook::is_outage_expected(input.steps.short_outages, replica.node);
   };
-  if (risk == &cluster::kStreamOffline && !obstacle &&
+  const auto has_slow_store = [&](const cluster::GroupReplica& replica) {
+    return !has_short_outage(replica) && input.steps.short_outages.contains(replica.node);
+  };
+  if (!obstacle && std::ranges::any_of(group.replicas, has_slow_store))
+    obstacle = cluster::kCrashObstacle;
+  if (risk == &cluster::kStreamOffline && (!obstacle || obstacle == cluster::kCrashObstacle) &&
       std::ranges::all_of(group.replicas, has_short_outage))
     return kShortOutage.at(group.path(), describe_replicas(group));
   if (is_standalone(input, group)) {

@@ -5,6 +5,7 @@
 #include "cluster/restart_risks.h"
 #include "cluster/scaling_budget.h"
 #include "rules/changes.h"
+#include "rules/scaling.h"
 
 #include <algorithm>
 #include <cmath>
@@ -62,6 +63,19 @@ bool is_selected(const plan::Plan& plan,
     return plan.is_selected(replica.node) && !outages.contains(replica.node);
   };
   return std::ranges::any_of(group.replicas, has_long_outage) || would_lose_data(group, groups);
+}
+
+// Returns whether scaling would put data at risk that the restart leaves intact. Such a group is a
+// candidate only for the sake of another one, such as a file stream with a memory consumer.
+bool would_endanger_data(const plan::Plan& plan,
+                         const Snapshot& now,
+                         const RaftGroupView& group,
+                         const plan::ShortOutages& outages) {
+  const auto& node = group.replicas.front().node;
+  const auto& varz = now.nodes.at(node).varz;
+  return !plan.policy.jetstream.keep_online && group.storage() == Storage::one_disk &&
+         outages.contains(node) && varz &&
+         rules::has_crash_window({varz->version, plan.release.version});
 }
 
 // Returns a reason not to scale the stream up, or an empty string if there is none.
@@ -174,6 +188,8 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
   const auto for_all = scaling_obstacle(now);
   const auto find_obstacle =
       [&](const RaftGroupView& group, Placement& placement, ScalingBudget& budget) {
+        if (would_endanger_data(plan, now, group, context.short_outages))
+          return std::string(kCrashObstacle);
         auto obstacle = for_all;
         if (obstacle.empty() &&
             compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)

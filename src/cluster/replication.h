@@ -25,6 +25,10 @@ extern const findings::Kind kStaleReads;
 inline constexpr const char* kStaleReadsObstacle =
     "adding replicas could cause direct gets to return stale values";
 
+// The reason reported when data that would survive the restart is not scaled up by default.
+inline constexpr const char* kCrashObstacle =
+    "before 2.15, a crash just after scaling up can lose data that would survive the restart";
+
 // The reason reported for the streams and consumers that do not fit into the ScalingBudget.
 inline constexpr const char* kBudgetObstacle =
     "scaling all streams and consumers would put too much load on the servers";
@@ -59,9 +63,9 @@ struct ReplicationContext {
 // policy. Each stream precedes its consumers. `before` supplies the versions that a rollback would
 // restore.
 //
-// Unless the plan sets keep_online, a group that would only have a short outage is omitted, and the
-// total is limited by a ScalingBudget. The budget goes first to data that a restart would erase, then
-// to groups whose risk is not accepted, then to the busiest.
+// Unless the plan sets keep_online, a group that would only be offline on the context's
+// `short_outages` is omitted, and the total is limited by a ScalingBudget. The budget goes first to data
+// that a restart would erase, then to groups whose risk is not accepted, then to the busiest.
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
                                                          const Baseline& before = {},

@@ -46,10 +46,10 @@ const findings::Kind kStreamOffline(
      .why = "Publishing and delivery stop while a server that hosts a replica restarts.",
      .explanation =
          "A stream or consumer needs three replicas to keep quorum while one server is down. If "
-         "the "
-         "outage may last more than about five seconds, natsctl adds replicas for the duration of "
-         "the run, even if you accept this risk, and reports only the streams and consumers that "
-         "it cannot keep online. If adding "
+         "the outage may last more than about five seconds, and the servers run 2.15 or later, "
+         "natsctl adds replicas for the duration of the run, even if you accept this risk. It "
+         "reports only the streams and consumers that it cannot keep online. With older servers, "
+         "it reports those whose server needs that long to recover its store. If adding "
          "replicas fails, natsctl reverts the change and pauses with this risk. No stored messages "
          "are lost, but publishers get errors and have to retry."});
 

@@ -195,7 +195,9 @@ std::vector<std::string> describe_stream_impact(const Review& review) {
   if (const auto scaled = review.subjects_of(checks::kStreamCopied); !scaled.empty())
     impact.push_back("These streams get extra replicas meanwhile, to stay online: " +
                      base::first_few(scaled, kMaxNames) + ".");
-  if (const auto offline = review.subjects_of(cluster::kStreamOffline); !offline.empty())
+  auto offline = review.subjects_of(cluster::kStreamOffline);
+  offline.append_range(review.subjects_of(checks::kShortOutage));
+  if (!offline.empty())
     impact.push_back("These are offline while their server restarts: " +
                      base::first_few(offline, kMaxNames) + ".");
   return impact;

@@ -11,6 +11,7 @@
 #include "platform/platform.h"
 #include "playbook/compiler.h"
 #include "playbook/maintenance.h"
+#include "playbook/outage.h"
 #include "playbook/reload.h"
 #include "playbook/render.h"
 #include "playbook/replacement.h"
@@ -118,12 +119,17 @@ std::string describe_rejected_requests(const playbook::Preview& preview,
 std::string describe_expected_outage(const playbook::Steps& steps, const Texts& names) {
   if (names.empty()) return {};
   std::chrono::seconds longest{};
-  for (const auto& [node, outage] : steps.short_outages)
-    longest = std::max(longest, outage);
-  return fmt::format("{} for about {}, while {} server restarts",
-                     base::first_few(names, 2),
-                     base::format_duration(longest),
-                     names.size() == 1 ? "its" : "their");
+  bool is_estimated = true;
+  for (const auto& [node, outage] : steps.short_outages) {
+    if (outage == playbook::kOutageNotEstimated) is_estimated = false;
+    if (outage <= playbook::kMaxShortOutage) longest = std::max(longest, outage);
+  }
+  return fmt::format(
+      "{} {} {} server {}",
+      base::first_few(names, 2),
+      is_estimated ? "for about " + base::format_duration(longest) + ", while" : "for as long as",
+      names.size() == 1 ? "its" : "their",
+      is_estimated ? "restarts" : "takes to drain and restart");
 }
 
 // In a small cluster, moving the clients takes seconds and needs no explanation.

@@ -25,7 +25,7 @@ enum class Failover {
   unknown,      // it may know no other server
 };
 
-// The expected downtime of R1 and R2 streams, by node. See playbook/outage.h.
+// The nodes whose R1 and R2 streams are left offline, and for how long. See playbook/outage.h.
 using ShortOutages = std::map<std::string, std::chrono::seconds>;
 
 struct NodeView {

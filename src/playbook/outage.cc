@@ -4,6 +4,7 @@
 #include "playbook/forecast.h"
 #include "playbook/maintenance.h"
 #include "playbook/playbook.h"
+#include "rules/scaling.h"
 
 #include <algorithm>
 
@@ -44,19 +45,37 @@ base::nanoseconds lame_duck_time(const plan::Plan& plan,
 
 }  // namespace
 
+plan::ShortOutages find_unscaled_members(const plan::Plan& plan, const plan::ClusterView& view) {
+  plan::ShortOutages outages;
+  std::set<std::string> versions = {plan.release.version};
+  for (const auto& [name, node] : view.nodes) {
+    if (!node.jetstream) continue;
+    versions.insert(node.version);
+    if (plan.is_member(name) && node.remotes > 0) outages[name] = kOutageNotEstimated;
+  }
+  if (plan.policy.jetstream.keep_online || !rules::has_crash_window(versions)) return {};
+  return outages;
+}
+
 plan::ShortOutages find_short_outages(const plan::Plan& plan,
                                       const Steps& steps,
                                       const plan::ClusterView& view) {
-  plan::ShortOutages outages;
+  auto outages = find_unscaled_members(plan, view);
   for (const auto& member : plan.nodes) {
     const auto& node = member.name;
     const auto& server = view.nodes.at(node);
     if (!server.jetstream || !server.downtime || maintains(steps, node)) continue;
-    const auto outage = lame_duck_time(plan, steps, view, node) + kRestartOfEmptyServer +
-                        *server.downtime + time_to_reopen_store(server);
-    if (outage <= kMaxShortOutage) outages[node] = std::chrono::ceil<std::chrono::seconds>(outage);
+    const auto restart = kRestartOfEmptyServer + *server.downtime + time_to_reopen_store(server);
+    const auto outage = lame_duck_time(plan, steps, view, node) + restart;
+    if (outage <= kMaxShortOutage || (restart > kMaxShortOutage && outages.contains(node)))
+      outages[node] = std::chrono::ceil<std::chrono::seconds>(outage);
   }
   return outages;
+}
+
+bool is_outage_expected(const plan::ShortOutages& outages, const std::string& node) {
+  const auto at = outages.find(node);
+  return at != outages.end() && at->second <= kMaxShortOutage;
 }
 
 }  // namespace playbook

@@ -16,10 +16,21 @@ namespace playbook {
 // no more than scaling a stream up and down does.
 inline constexpr base::nanoseconds kMaxShortOutage = std::chrono::seconds(5);
 
-// Returns the members that `steps` can restart with an outage of at most kMaxShortOutage. Omits
-// those whose outage has no bound, such as Pods and servers whose host is rebooted.
+// Stands for an outage that the platform or lame duck mode determines, as in a manual restart.
+inline constexpr std::chrono::seconds kOutageNotEstimated{};
+
+// Returns the clustered members with kOutageNotEstimated if the versions of the run make scaling unsafe
+// (rules::has_crash_window), unless the operator has chosen the streams to scale.
+plan::ShortOutages find_unscaled_members(const plan::Plan& plan, const plan::ClusterView& view);
+
+// Returns the members whose streams are not scaled merely to keep them online: those that `steps` can
+// restart with an outage of at most kMaxShortOutage, and those of find_unscaled_members(). An outage
+// above kMaxShortOutage is that of a store that takes long to recover.
 plan::ShortOutages find_short_outages(const plan::Plan& plan,
                                       const Steps& steps,
                                       const plan::ClusterView& view);
+
+// Returns whether the node's outage is only stated before the run, and needs no accepted risk.
+bool is_outage_expected(const plan::ShortOutages& outages, const std::string& node);
 
 }  // namespace playbook

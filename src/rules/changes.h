@@ -120,7 +120,7 @@ inline constexpr Change kRecoversFinalCount212{2, 12, 2};
 // count until they hear from the meta leader. A former R1 replica then acks publishes on its own.
 // Unlike 2.11.10 and 2.12.1, they report their snapshots, so natsctl can confirm one.
 // Source: server/jetstream_cluster.go, monitorCluster; server/monitor.go, MetaSnapshotStats; seen
-// with 2.11.17, 2.12.15 and 2.14.5. The upper bound is only measured: 2.15.1 did not show it.
+// with 2.11.17, 2.12.15 and 2.14.5. Commit 49e37dbe6 fixes it, and no 2.14 version has it.
 inline constexpr Change kReplaysOldCount211{2, 11, 11};
 inline constexpr Change kReplaysOldCount212{2, 12, 2};
 inline constexpr Change kStartsWithCurrentCount{2, 15, 0};

@@ -47,6 +47,11 @@ bool recovers_earlier_replica_count(const Versions& versions) {
   });
 }
 
+bool has_crash_window(const Versions& versions) {
+  return std::ranges::any_of(
+      versions, [](const auto& version) { return kStartsWithCurrentCount.is_missing_in(version); });
+}
+
 bool can_scale_while_mixed(const Versions& versions) {
   return !recovers_earlier_replica_count(versions) &&
          !disagree_on(versions, kLeaderOrdersRemovals) &&

@@ -17,6 +17,7 @@
 #include "platform/fact_cache.h"
 #include "platform/last_output.h"
 #include "playbook/operation_type.h"
+#include "playbook/outage.h"
 #include "playbook/playbook.h"
 #include "run/approval.h"
 #include "run/impact.h"
@@ -310,8 +311,9 @@ StepRunner::Check StepRunner::watch_started_server(const playbook::Step& step) {
 // The estimate does not hold if the temporary node has failed to give access for draining.
 bool StepRunner::expects_short_outage(const std::string& node) const {
   const auto& steps = recorder_.state().steps;
-  return steps.short_outages.contains(node) &&
-         (context_.poller.system() != nullptr ||
+  return playbook::is_outage_expected(steps.short_outages, node) &&
+         (steps.short_outages.at(node) == playbook::kOutageNotEstimated ||
+          context_.poller.system() != nullptr ||
           std::ranges::none_of(steps.list, playbook::is_access_only));
 }
 

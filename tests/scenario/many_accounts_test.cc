@@ -8,10 +8,12 @@
 
 namespace {
 
+constexpr const char* kScalingVersions = "from=2.15.0 to=2.15.1";
+
 // A cluster in which each account T<n> has the R1 stream S<n>. A client that may not fail over
 // makes their outage long enough for scaling.
 struct Tenants : simulation::Scenario {
-  explicit Tenants(int count, const std::string& options = {}) {
+  explicit Tenants(int count, const std::string& options = kScalingVersions) {
     std::string accounts;
     std::string streams;
     for (int i = 0; i < count; ++i) {
@@ -36,7 +38,7 @@ struct UpgradeCost {
   int connections = 0;
 };
 
-UpgradeCost upgrade_tenants(int count, const std::string& options = {}) {
+UpgradeCost upgrade_tenants(int count, const std::string& options = kScalingVersions) {
   Tenants tenants(count, options);
   tenants.play("answer y\n$ natsctl upgrade plan.yaml\nexpect exit 0\n");
   CHECK(tenants.count_scaled() == 0);
@@ -114,8 +116,10 @@ expect not output 'scaled to R3'
 
 TEST_CASE(
     "memory streams and the busiest streams are scaled first, and a run keeps its selection") {
-  Tenants tenants(110, "from=2.10.29 to=2.11.17");  // these versions are scaled all at once
+  Tenants tenants(110);
   tenants.play(R"(
+write all-at-once.yaml '{ apiVersion: natsctl/v1, kind: Playbook, name: all-at-once, order: [meta-leader-last], steps: [preflight, stage-release, add-temp-node: { gate: temp-node-joined }, add-replicas, each-node: [wait: { gate: safe-to-stop }, step-down, activate-release, restart-node: { gate: node-healthy }, wait: { gate: jetstream-healthy }], restore-replicas, remove-temp-node: { gate: cluster-healthy }], recover: [revert-release, restart-node: { gate: node-recovered }] }'
+policy 'playbook: all-at-once.yaml'
 stream CACHE on=A account=T99 storage=memory messages=1
 stream BUSY on=A account=T99 messages=5000
 stream LATE on=C account=T99 messages=1

@@ -116,6 +116,7 @@ TEST_SUITE("e2e: runbook") {
         "no_auth_user: app";
     e2e::Testbed testbed(options);
     testbed.change_plan("use: always", "use: auto");
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: all },");
     testbed.up();
     std::vector<std::string> urls;
     for (const auto& node : options.members)

@@ -16,6 +16,19 @@ bool has_short_outage(const std::function<void(plan::NodeView&)>& change) {
   return playbook::find_short_outages(plan, {}, view).contains("A");
 }
 
+// A Pod of a cluster.
+struct Member {
+  Member() {
+    plan.release.version = "2.15.4";
+    plan.nodes = {{.name = "A"}};
+  }
+
+  plan::ShortOutages outages() const { return playbook::find_short_outages(plan, {}, view); }
+
+  plan::Plan plan;
+  plan::ClusterView view{{{"A", {.version = "2.14.11", .remotes = 2, .jetstream = true}}}};
+};
+
 }  // namespace
 
 TEST_SUITE("playbook: outage") {
@@ -29,5 +42,28 @@ TEST_SUITE("playbook: outage") {
     CHECK(has_short_outage([](auto& server) { server.stored = 1'000'000'000; }));
     CHECK_FALSE(has_short_outage([](auto& server) { server.stored = 500'000'000'000; }));
     CHECK_FALSE(has_short_outage([](auto& server) { server.downtime.reset(); }));
+  }
+
+  TEST_CASE_FIXTURE(Member, "an outage without a bound is expected only where scaling is unsafe") {
+    CHECK(outages() == plan::ShortOutages{{"A", playbook::kOutageNotEstimated}});
+    CHECK(playbook::is_outage_expected(outages(), "A"));
+    SUBCASE("not from 2.15") {
+      view.nodes["A"].version = "2.15.1";
+    }
+    SUBCASE("not if the operator chooses the streams") {
+      plan.policy.jetstream.keep_online.emplace();
+    }
+    SUBCASE("not on a standalone server") {
+      view.nodes["A"].remotes = 0;
+    }
+    CHECK(outages().empty());
+  }
+
+  TEST_CASE_FIXTURE(Member,
+                    "where scaling is unsafe, a slow store is neither scaled nor expected") {
+    view.nodes["A"].downtime = 0s;
+    view.nodes["A"].subjects = 5'000'000;
+    CHECK(outages().contains("A"));
+    CHECK_FALSE(playbook::is_outage_expected(outages(), "A"));
   }
 }
