@@ -255,10 +255,10 @@ plan::ShortOutages find_short_outages(const Review& review,
                                       const Session& session,
                                       const playbook::Playbook& playbook,
                                       const plan::ClusterView& view) {
-  if (session.is_for_runbook) return {};
   const auto& plan = review.plan;
   const auto steps = playbook::make_preview(plan, playbook, view).steps;
-  auto outages = playbook::find_short_outages(plan, steps, view);
+  auto outages = session.is_for_runbook ? playbook::find_unscaled_members(plan, view)
+                                        : playbook::find_short_outages(plan, steps, view);
   if (outages.empty()) return outages;
 
   std::vector<const plan::Node*> nodes;
