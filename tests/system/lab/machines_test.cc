@@ -525,7 +525,7 @@ TEST_SUITE("lab: benchmark" * doctest::skip()) {
   TEST_CASE("bench: reboots") {
     const Machines site(3, 3);
     e2e::StreamWorkload load(site.urls());
-    require_success(site.natsctl({"restart", "--yes", "--reboot"}));
+    require_success(site.natsctl({"restart", "--yes", "--reboot", "--keep-online", "all"}));
     const auto pause = in_seconds(load.finish());
     fmt::print("three reboots: longest pause {:.1f} s\n", pause);
     CHECK(pause <= 3);
