@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/values.h"
+#include "commands/time_zone.h"
 #include "output/overview.h"
 #include "playbook/render.h"
 #include "run/pace.h"
@@ -64,6 +65,8 @@ std::optional<base::WallTime> read_time_of_day(const std::string& text) {
 std::string describe_deadline(const std::string& deadline, base::nanoseconds left) {
   const auto end = base::parse_time(deadline);
   if (!end) return "in " + playbook::format_estimate(left);
+  if (!check_time_zone())
+    return fmt::format("at {}, in {}", base::format_time(*end), playbook::format_estimate(left));
   const auto local = to_local_time(*end);
   std::array<char, 64> text{};
   const auto size = std::strftime(text.data(), text.size(), "%H:%M %Z", &local);
@@ -101,6 +104,9 @@ base::Result<std::string> read_deadline(const std::string& text) {
                        fmt::format("invalid deadline '{}'; expected a duration like 30m or 1h30m, "
                                    "or a time of day like 02:00",
                                    text));
+  if (const auto zone = exact ? base::Result<void>() : check_time_zone(); !zone)
+    return base::Error(base::ErrorCode::invalid,
+                       zone.error().what + ", or pass a duration or a time with its UTC offset");
   if (*end > base::wall_now()) return base::format_time(*end);
   return base::Error(
       base::ErrorCode::invalid,
