@@ -8,6 +8,8 @@
 #include "cluster/raft_groups.h"
 #include "config/access.h"
 #include "config/config_files.h"
+#include "config/differences.h"
+#include "config/written_files.h"
 #include "platform/platform.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
@@ -30,8 +32,12 @@ const findings::Kind kConfigEdited(
      .why = "The server will load the edited config, and natsctl cannot tell exactly what has "
             "changed.",
      .explanation =
-         "Since 2.11, a server reports a digest of its loaded config. That digest does not match "
-         "the files on disk. Servers do not expose secrets, permissions and many other settings, "
+         "The files on disk do not match the digest that the server reports for its config. Before "
+         "2.11, servers report no digest. For them, a config counts as edited if a file was "
+         "written "
+         "after the server loaded it, unless natsctl has seen the same content earlier in the run. "
+         "If you know that the content is unchanged, accept the risk.\n\nServers do not expose "
+         "secrets, permissions and many other settings, "
          "so natsctl cannot tell whether the edit changes them. A client that loses a permission "
          "may go unnoticed, because the server stays healthy.\n\nDisruptive changes that are "
          "visible in monitoring are reported as `disruptive-config-change` and must be accepted "
@@ -40,12 +46,12 @@ const findings::Kind kConfigEdited(
 const findings::Kind kConfigMaybeEdited(
     {.id = "config-maybe-edited",
      .severity = findings::Severity::note,
-     .why = "natsctl cannot tell whether the file was edited or just rewritten unchanged.",
+     .why = "natsctl has no evidence of an edit, but cannot rule one out.",
      .explanation =
-         "A config file was modified after the server loaded it, or its modification time is "
-         "unknown. Servers before 2.11 do not report a config digest, and in a container or Pod, "
-         "natsctl cannot compute the digest of a config that uses variables or "
-         "includes.\n\nnatsctl still compares the files with everything the server exposes, such "
+         "Servers before 2.11 report no config digest, and the timestamps do not show an edit: "
+         "either they are unknown, or only the owner, mode or name of a file or directory has "
+         "changed since the server loaded its config.\n\nnatsctl still compares the files with "
+         "everything the server exposes, such "
          "as limits and connected users, and reports disruptive differences as "
          "`disruptive-config-change`. "
          "The run stops if previously connected clients fail to authenticate."});
@@ -55,7 +61,8 @@ const findings::Kind kConfigRejected(
      .severity = findings::Severity::error,
      .why = "The server would not start with this config.",
      .explanation = "natsctl validates each config by running `nats-server -t` with the target "
-                    "version. It also checks for errors that a server detects only at startup, "
+                    "version and the server's own flags. It also checks for errors that a server "
+                    "detects only at startup, "
                     "such as a missing directory for its log or PID file. The running server is "
                     "unaffected, because it loaded an earlier config.",
      .source = "nats-server server/server.go, validateOptions"});
@@ -265,6 +272,22 @@ std::set<std::string> find_unused_files(const Input& input) {
   return unused;
 }
 
+// Returns whether a file is newer than the server's last load, or the server shows another value for
+// one of its settings.
+bool has_evidence_of(const config::PendingEdit& edit, const RunningNode& running) {
+  const config::ServerOnHost server{running.node, running.varz, running.executor, &running.host};
+  const auto is_newer = [&](const auto& file) {
+    return config::was_written_since_load(server, file);
+  };
+  if (edit.is_certain || std::ranges::any_of(edit.files, is_newer)) return true;
+  const auto accounts = running.input.poller->accounts(running.node.name);
+  if (!accounts) return false;  // check_config_changes() reports it
+  // A server that admits everyone through no_auth_user still reports that it requires credentials.
+  return std::ranges::any_of(
+      config::changed_settings(running.node, running.sample, *accounts, running.config),
+      [](const auto& setting) { return setting.key != "authorization"; });
+}
+
 findings::Findings check_edited_config(const RunningNode& running) {
   const auto edit = running.pending_edit();
   if (!edit) return {};
@@ -273,7 +296,7 @@ findings::Findings check_edited_config(const RunningNode& running) {
   const auto review = fmt::format("Review the edit{}{}.",
                                   secured.empty() ? "" : ", especially the secrets for ",
                                   base::join(secured, ", "));
-  if (edit->is_certain) {
+  if (has_evidence_of(*edit, running)) {
     return {kConfigEdited.at(
         running.node.name, files + " changed after the server loaded it.", review)};
   }

@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "checks/version_checks.h"
 #include "checks/version_facts.h"
-#include "config/read_config.h"
+#include "config/config_files.h"
 #include "findings/not_checked.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
@@ -23,11 +23,7 @@ namespace {
 base::Result<std::string> test_with_running_binary(const Input& input, const plan::Node& node) {
   const auto* host = input.host(node.name);
   if (node.config.empty() || !host || !host->running) return std::string();
-  base::Command command{{host->running->binary.string(), "-t", "-c", node.config.string()},
-                        std::chrono::seconds(10)};
-  command.as_server = true;
-  const auto outcome = TRY(input.executors.at(node.name)->run(command));
-  return config::rejection_in(outcome);
+  return config::find_rejection(*input.executors.at(node.name), node, host->running->binary);
 }
 
 // Tests each config with the running binary, and adds the results to `facts`. Returns a note for

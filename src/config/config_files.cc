@@ -6,14 +6,23 @@
 #include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
+#include "config/config_digest.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
+#include "nats/arguments.h"
+#include "nats/config_parser.h"
+#include "nats/config_writer.h"
+#include "platform/config_test_arguments.h"
 #include "platform/fact_cache.h"
 #include "platform/platform.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
+#include <map>
+#include <mutex>
 #include <regex>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -29,9 +38,9 @@ platform::HostQuery digest_cache_key(const plan::Node& node) {
 }
 
 base::Command test_command(const plan::Node& node, const plan::fs::path& binary) {
-  return {.argv = {binary.string(), "-t", "-c", node.config.string()},
-          .timeout = std::chrono::seconds(10),
-          .as_server = true};
+  auto argv = platform::config_test_arguments(node);
+  argv.insert(argv.begin(), binary.string());
+  return {.argv = std::move(argv), .timeout = std::chrono::seconds(10), .as_server = true};
 }
 
 // Tests the config as the server's user. If that user cannot access the binary's directory, natsctl
@@ -60,6 +69,70 @@ base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
 
 bool may_use_environment(const std::string& config) {
   return config.contains('$') || config.contains("include");
+}
+
+// Returns the node's flags, with each TLS file at the path that `move` returns for it.
+std::vector<std::string> with_moved_tls_files(const plan::Node& node,
+                                              const ConfigEditor::Replace& move) {
+  std::vector<std::string> args;
+  for (auto argument : nats::parse_arguments(node.args)) {
+    const auto& name = argument.name;
+    if ((name == "tlscert" || name == "tlskey" || name == "tlscacert") && !argument.value.empty())
+      argument.words = {"--" + name, move(absolute_path(node, argument.value).string())};
+    args.append_range(argument.words);
+  }
+  return args;
+}
+
+// Like has_same_digest(), but computes the digest of the files itself. That also works where `-t`
+// does not have the server's files and variables, or prints a warning instead of a digest.
+std::optional<bool> has_same_computed_digest(const ServerOnHost& server,
+                                             const std::function<bool()>& has_newer_file) {
+  // Only a Pod's variables can change while the server runs. Anywhere else, a mismatch without a
+  // newer file means that natsctl reads the config differently from the server.
+  if (server.node.config.empty() ||
+      (!platform::uses_pod_template(server.node) && !has_newer_file()))
+    return std::nullopt;
+  const auto context = server.executor.context();
+  const auto text = server.executor.read_file(server.node.config);
+  if (!context || !text) return std::nullopt;
+
+  bool has_variable = false;
+  bool has_unknown_value = false;  // such as $(POD_IP), which the kubelet expands
+  const auto variable = [&](const std::string& name) {
+    auto value = context->variables()(name);
+    has_variable = true;
+    has_unknown_value |= value && value->contains("$(");
+    return value;
+  };
+  const auto read = [&](const plan::fs::path& file) { return server.executor.read_file(file); };
+  const auto tree = nats::parse_config(*text, server.node.config, variable, read);
+  if (!tree) return std::nullopt;
+  if (has_digest(*tree, *server.varz.config_digest)) return true;
+  if (has_unknown_value || (!has_variable && !has_newer_file())) return std::nullopt;
+  return false;
+}
+
+// Stands in for the digest that servers before 2.11 do not report. Files that are older than the
+// server's last load are what it has loaded, so this process remembers them. It can then tell whether
+// a hook or a configuration manager has changed them during the run, or only written them again.
+std::optional<bool> is_same_as_last_seen(const ServerOnHost& server,
+                                         const ServerConfig& config,
+                                         bool has_newer_file) {
+  struct Seen {
+    base::WallTime loaded;
+    std::string digest;
+  };
+
+  static std::mutex mutex;
+  static std::map<std::pair<std::string, plan::fs::path>, Seen> seen;  // by server ID and config
+  const std::pair key(server.varz.server_id, server.node.config);
+  const Seen current{server.varz.config_load_time, digest_of_tree(config.tree_without_flags())};
+  const std::lock_guard lock(mutex);
+  if (!has_newer_file) seen.insert_or_assign(key, current);
+  const auto last = seen.find(key);
+  if (last == seen.end() || last->second.loaded != current.loaded) return std::nullopt;
+  return last->second.digest == current.digest;
 }
 
 }  // namespace
@@ -97,21 +170,26 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   platform::Files files;
   std::map<std::string, std::string> originals;
   auto trial = config;
-  ConfigEditor(trial).replace_paths([&](const std::string& path) {
+  const auto move = [&](const std::string& path) {
     const auto* text = config.new_text_of(path);
     if (!text) return path;
     auto moved = fmt::format("{}{}.pem", directory, files.size());
     files[moved] = *text;
     originals[moved] = path;
     return moved;
-  });
+  };
+  ConfigEditor(trial).replace_paths(move);
 
-  auto command = test_command(node, binary);
-  command.argv.back() = directory + "test.conf";
-  files[command.argv.back()] = trial.text();
-  const auto outcome = TRY(executor.run_with_files(command, files));
+  // The flags stay flags, because a file may not combine all that a file and flags may.
+  auto tested = node;
+  tested.config = directory + "test.conf";
+  tested.args = with_moved_tls_files(node, move);
+  auto tree = trial.tree_without_flags();
+  if (const auto* operators = trial.tree().find("operator")) *tree.find("operator") = *operators;
+  files[tested.config] = nats::write_config(tree);
+  const auto outcome = TRY(executor.run_with_files(test_command(tested, binary), files));
   auto reason = std::regex_replace(
-      rejection_in(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
+      rejection_in(outcome), std::regex(tested.config.string() + R"(:\d+:\d+: )"), "");
   for (const auto& [moved, path] : originals)
     reason = base::replace_all(reason, moved, path);
   return reason;
@@ -154,13 +232,27 @@ std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
   }
   if (!replacement.files.empty()) return replacement;
 
-  const auto is_same = has_same_digest(server);
+  // Fetched only if needed, because it may take commands in a Pod.
+  PendingEdit edit;
+  bool has_times = false;
+  const auto has_newer_file = [&] {
+    if (!std::exchange(has_times, true)) {
+      std::ranges::copy_if(config.files(), std::back_inserter(edit.files), [&](const auto& file) {
+        return may_have_changed(server, config, file);
+      });
+    }
+    return !edit.files.empty();
+  };
+
+  auto is_same = has_same_digest(server);
+  if (server.varz.config_digest.value_or("").empty()) {
+    is_same = is_same_as_last_seen(server, config, has_newer_file());
+  } else if (!is_same) {
+    is_same = has_same_computed_digest(server, has_newer_file);
+  }
   if (is_same.value_or(false)) return std::nullopt;
-  PendingEdit edit{.is_certain = is_same.has_value()};
-  std::ranges::copy_if(config.files(), std::back_inserter(edit.files), [&](const auto& file) {
-    return may_have_changed(server, config, file);
-  });
-  if (edit.is_certain && edit.files.empty())
+  edit.is_certain = is_same.has_value();
+  if (!has_newer_file() && edit.is_certain)
     edit.files.assign(config.files().begin(), config.files().end());
   return edit.files.empty() ? std::nullopt : std::optional(edit);
 }

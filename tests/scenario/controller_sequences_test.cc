@@ -110,7 +110,7 @@ class Sequence {
         {"the certificate is renewed", [&] { release_.renew_certificate(); }},
         {"the controller restarts", [&] { release_.restart_controller(); }},
         {"variables-changed is accepted",
-         [&] { kubernetes.annotate("natsctl/accept", "variables-changed"); }},
+         [&] { kubernetes.annotate("natsctl/accept", "config-edited, variables-changed"); }},
         {pod + " crashes", [&] { release_.world().crash(release_.world().hosts.at(pod)); }},
         {pod + " keeps crashing", [&] { kubernetes.crashing.insert(pod); }},
         {pod + " is deleted", [&] { release_.evict_unprepared(pod); }},
@@ -143,7 +143,7 @@ class Sequence {
         reason.find(":authorization") != std::string::npos)
       return;
     release_.note("the operator accepts " + advice.str(1));
-    release_.kubernetes.annotate("natsctl/accept", advice.str(1));
+    release_.kubernetes.annotate("natsctl/accept", "config-edited, " + advice.str(1));
   }
 
   std::mt19937 random_;

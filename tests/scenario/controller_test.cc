@@ -49,7 +49,7 @@ TEST_SUITE("controller") {
     for (const auto place :
          {PasswordIn::config, PasswordIn::mounted_secret, PasswordIn::variable}) {
       HelmRelease release({.password_in = place, .clients = 1});
-      release.kubernetes.annotate("natsctl/accept", "variables-changed");
+      release.kubernetes.annotate("natsctl/accept", "config-edited, variables-changed");
       release.set_password("second");
       change_cpu(release, "200m");
       expect(
@@ -68,7 +68,7 @@ TEST_SUITE("controller") {
     release.kubernetes.apply_data("secrets", "passwords", {{"app", "unused"}});
     expect(release, "Refused", "Revert the change to Secret passwords or");
     CHECK(count_starts(release) == 3);
-    release.kubernetes.annotate("natsctl/accept", "variables-changed");
+    release.kubernetes.annotate("natsctl/accept", "config-edited, variables-changed");
     expect(release, "Current");
     CHECK(count_starts(release) == 6);
   }
@@ -85,7 +85,7 @@ TEST_SUITE("controller") {
     expect(release, "Failed", "Revert the change to Secret passwords, or give shop the new");
 
     // Neither time nor the loss of the evidence ends it.
-    release.kubernetes.annotate("natsctl/accept", "variables-changed");
+    release.kubernetes.annotate("natsctl/accept", "config-edited, variables-changed");
     release.world().hosts.at("nats-1").server->closed.clear();
     release.restart_controller();
     change_cpu(release, "200m");

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "net/transport.h"
 #include "plan/secret_arguments.h"
+#include "platform/config_test_arguments.h"
 #include "platform/host/script_call.h"
 #include "platform/host/unit_binary.h"
 #include "platform/platform.h"
@@ -267,7 +268,7 @@ class HostRunbook final : public Runbook {
 
   // Like as_server(), but with the server's environment, which the config may use.
   std::string test_with(const std::string& binary) const {
-    const auto test = fmt::format("{} -t -c {}", binary, shell_word(node().config.string()));
+    const auto test = binary + " " + base::shell_line(config_test_arguments(node()));
     if (spec().launcher.empty()) return ignoring_warnings(on_host(sudo(test)));
     return ignoring_warnings(on_host(fmt::format("{} | {}",
                                                  sudo(fmt::format("cat /proc/{}/environ", pid())),

@@ -12,6 +12,7 @@
 #include "net/reachability.h"
 #include "plan/image_reference.h"
 #include "platform/audit.h"
+#include "platform/config_test_arguments.h"
 #include "platform/exit_evidence.h"
 #include "platform/kubernetes/blocked_member.h"
 #include "platform/kubernetes/controller_status.h"
@@ -636,7 +637,7 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
 
   std::vector<std::vector<std::string>> arguments = {version_arguments(stateful_set, container_)};
   // Include the config test, whose result is needed next.
-  if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
+  if (!node_.config.empty()) arguments.push_back(config_test_arguments(node_));
   if (const auto verified = verify_image(release, arguments); !verified) {
     // Tolerate an inconclusive trial if the config test will report it as a risk. A required image
     // ID cannot be waived that way.
@@ -758,14 +759,18 @@ Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& fil
   if (!mounted)
     return Error(ErrorCode::io,
                  file.string() + ": the file is not mounted from a ConfigMap or Secret");
-  const auto time = TRY(kubectl_.change_time(mounted->source));
-  // The kubelet updates mounted files with a delay (never with subPath), so a reload may miss the
-  // change.
   const auto current = TRY(client_.pod());
-  if (current && current->running &&
-      !is_unchanged_since_creation(kubectl_, mounted->source, *current))
-    return Error(ErrorCode::io, file.string() + ": the file changed after the Pod was created");
-  return time;
+  if (!current || !current->running ||
+      is_unchanged_since_creation(kubectl_, mounted->source, *current))
+    return kubectl_.change_time(mounted->source);
+
+  // The source's time also moves with its labels, and the kubelet updates mounted files with a delay
+  // (never with subPath). Only the file in the Pod shows what a reload could have seen.
+  if (TRY(kubectl_.exec(pod_, container_, {"cat", "--", file.string()})) != mounted->text)
+    return base::WallTime::max();
+  // Not rounded up, because a reloader signals the server within the same second.
+  const auto written = TRY(kubectl_.exec(pod_, container_, {"stat", "-Lc", "%Y", file.string()}));
+  return base::WallTime(std::chrono::seconds(TRY(base::parse_int(base::trim(written)))));
 }
 
 Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {

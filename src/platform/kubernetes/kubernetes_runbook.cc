@@ -2,6 +2,7 @@
 #include "platform/kubernetes/kubernetes_runbook.h"
 
 #include "base/shell.h"
+#include "platform/config_test_arguments.h"
 #include "platform/kubernetes/api_proxy.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
@@ -60,7 +61,7 @@ class PodRunbook final : public Runbook {
   // If there is a config, test_config() pulls the image instead.
   Lines stage() const override { return node().config.empty() ? Lines{trial({"-v"})} : Lines(); }
 
-  std::string test_config() const override { return trial({"-t", "-c", node().config.string()}); }
+  std::string test_config() const override { return trial(config_test_arguments(node())); }
 
   Lines activate() const override {
     auto lines = change_template(release().image);

@@ -77,7 +77,8 @@ HelmRelease::HelmRelease(const Setup& setup) : variables_(prefer_memory()), setu
   kubernetes.apply_data("secrets", "tls", certificate_files(0));
   kubernetes.apply_data("secrets", "passwords", {{"app", stored(password_)}});
   kubernetes.apply_data("secrets", "users", {{"users.conf", authorization(stored(password_))}});
-  commit({.replicas = setup.replicas});
+  commit({.tag = setup.tag, .replicas = setup.replicas});
+  kubernetes.annotate("natsctl/accept", "config-edited");
   world().clock.wait(20s, {});
   for (int i = 0; i < setup.clients; ++i) {
     auto& client =

@@ -26,6 +26,7 @@ class HelmRelease {
     bool is_hashed = false;  // so the preflight checks cannot test it
     int clients = 6;
     int replicas = 3;
+    std::string tag = "2.14.4";
   };
 
   struct Values {

@@ -393,9 +393,11 @@ void Kubernetes::mount_files(const std::string& pod, const Json& spec) const {
                                  : "configmaps/" + volume["configMap"]["name"].text();
       const auto directory = directory_ / pod / mount["mountPath"].text().substr(1);
       fs::create_directories(directory);
-      for (const auto& [file, value] : objects_.at(key)["data"].fields())
-        std::ofstream(directory / file)
-            << (is_secret ? *base::from_base64(value.text()) : value.text());
+      for (const auto& [file, value] : objects_.at(key)["data"].fields()) {
+        const auto text = is_secret ? *base::from_base64(value.text()) : value.text();
+        if (const auto present = base::read_file(directory / file); !present || *present != text)
+          world_.write_file(directory / file, text);
+      }
     }
   }
 }
@@ -433,10 +435,11 @@ base::CommandResult Kubernetes::run_server(
     return {1,
             "nats-server: " +
                 base::replace_all(config.error().what, (directory_ / pod).string(), "") + "\n"};
+  const auto digest = digest_of(binary, *config);
   return {0,
-          fmt::format("nats-server: configuration file /{} is valid ({})\n",
+          fmt::format("nats-server: configuration file /{} is valid{}\n",
                       kConfig,
-                      *digest_of(binary, *config))};
+                      digest ? " (" + *digest + ")" : "")};
 }
 
 Json Kubernetes::run_trial(Json pod) {
@@ -471,6 +474,10 @@ base::CommandResult Kubernetes::run_kubectl(const std::vector<std::string>& argv
     for (auto file = command.begin() + 2; file != command.end(); ++file)
       text += read_mounted_file(name, *file);
     return {0, text};
+  }
+  if (command.front() == "stat") {
+    const auto written = world_.change_time(directory_ / name / command.back().substr(1));
+    return {0, std::to_string(written.time_since_epoch() / 1s)};
   }
   if (command.front() != "nats-server") return {1, {}, "executable file not found"};
   if (command.at(1) != "--signal")

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
+#include "nats/arguments.h"
 
 #include <unistd.h>
 
@@ -70,12 +71,13 @@ base::CommandResult run_program(const base::Command& command, const platform::Fi
   const auto binary = Binary::read(argv[0]);
   if (binary.version.empty()) return {127, argv[0] + ": not found"};
   if (argv[1] == "-v") return {0, "nats-server: v" + binary.version + "\n"};
-  const auto config = load_config(binary, argv.back(), overlay);
+  const auto file = nats::find_flag_value({argv.begin() + 1, argv.end()}, {"c"});
+  const auto config = load_config(binary, file, overlay);
   if (!config) return {1, "nats-server: " + config.error().what + "\n"};
   const auto digest = digest_of(binary, *config);
   return {0,
           fmt::format("nats-server: configuration file {} is valid{}\n",
-                      argv.back(),
+                      file,
                       digest ? " (" + *digest + ")" : "")};
 }
 

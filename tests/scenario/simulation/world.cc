@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/scenario/simulation/world.h"
 
-#include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
+#include "config/config_digest.h"
 #include "config/permissions.h"
 #include "config/server_settings.h"
 #include "nats/config_parser.h"
@@ -60,7 +60,7 @@ Result<config::ServerConfig> load_config(const Binary& binary,
 
 std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config) {
   if (nats::Version::parse(binary.version)->minor < 11) return std::nullopt;
-  return "sha256:" + base::sha256(config.text());
+  return config::digest_of_tree(config.tree());  // the real one, unless the config uses aliases
 }
 
 bool accepts_login(const config::ServerConfig& config,

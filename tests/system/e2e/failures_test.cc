@@ -86,7 +86,8 @@ TEST_CASE("a restarted server that rejects existing clients pauses the run: exit
     const std::string gone = ", { user: old, password: old }";
     testbed.file(node + ".conf", config.replace(config.find(gone), gone.size(), ""));
   }
-  testbed.change_plan("policy: {", "policy: { accept: ['disruptive-config-change:authorization'],");
+  testbed.change_plan(
+      "policy: {", "policy: { accept: [config-edited, 'disruptive-config-change:authorization'],");
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));

@@ -56,16 +56,6 @@ struct RunningPair {
     CHECK_MESSAGE(result.exit_code == 0, result.text);
   }
 
-  // For a server that reports no digest of its config. Returns the output.
-  e2e::CommandOutput notes_edit() const {
-    const auto result =
-        testbed.natsctl({"--output", "json", "check", "--playbook", "restart", testbed.before()});
-    CAPTURE(result.text);
-    CHECK(result.exit_code == 0);
-    CHECK(result.has("config-maybe-edited"));
-    return result;
-  }
-
   // Checks that there is a finding with this ID about each subject. Returns the output.
   e2e::CommandOutput refuses(const std::string& id,
                              const std::vector<std::string>& subjects = {"A"}) const {
@@ -121,7 +111,7 @@ TEST_CASE("a changed route password is reported before the temporary node needs 
     }
     pair.testbed.up();
     pair.edit("max_payload: 4096", "max_payload: 8192");
-    pair.notes_edit();
+    pair.refuses("config-edited");
     pair.edit("password: first", "password: second");
     const auto refused = pair.refuses("route-auth-rejected");
     CHECK_FALSE(refused.has("second"));

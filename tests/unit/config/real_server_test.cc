@@ -2,8 +2,11 @@
 
 // Configs that natsctl must judge as the real servers do.
 #include "base/process.h"
+#include "config/config_digest.h"
+#include "config/config_files.h"
 #include "config/read_config.h"
 #include "nats/config_parser.h"
+#include "platform/platform.h"
 #include "tests/support/server_process.h"
 
 #include <doctest/doctest.h>
@@ -38,6 +41,62 @@ TEST_SUITE("config: real servers") {
     const auto newest = support::Release::real("2.15");
     CHECK(find_rejection(newest, "cluster { port: 1, ping_interval: '9m' }\n") == std::string());
     CHECK(find_rejection(newest, "# nothing\n") == std::string());
+  }
+
+  TEST_CASE("the warning about the ping interval of gateways is no rejection") {
+    // The output of 2.15.4.
+    CHECK(config::rejection_in({.status = 1,
+                                .output = "nats-server: a.conf:1:26: Gateway 'ping_interval' will "
+                                          "reset to 15s which is the max for gateways\n\n"})
+              .empty());
+  }
+
+  TEST_CASE("a new config is tested with flags that no config file could have") {
+    const support::TempDir dir;
+    const std::string text = "accounts { APP { users: [ { user: app, password: a } ] } }\n";
+    const plan::Node node{.name = "A",
+                          .config = dir.file("a.conf", text),
+                          .args = {"--user", "old", "--pass", "b"},
+                          .executor = {.dir = dir / "state"}};
+    const auto rejection_with = [&](const std::string& line) {
+      const auto next =
+          config::read_server_config(node, {.path = dir.file("new.conf", text + line)});
+      REQUIRE(next);
+      return *config::find_rejection(
+          *platform::make_executor(node), node, support::Release::real("2.15").binary, *next);
+    };
+    CHECK(rejection_with("ping_max: 7\n") == std::string());
+    CHECK(rejection_with("prot: 1\n") == std::string(R"(nats-server: unknown field "prot")"));
+  }
+
+  TEST_CASE("natsctl computes the same config digest as nats-server") {
+    const support::TempDir dir;
+    dir.file("users.conf",
+             "authorization { timeout: 0.5, users: [ { user: a, password: 'b\\' } ] }");
+    for (const std::string text :
+         {"include users.conf\nmax_payload: 2MB, Debug: on, port: -1, server_tags: []\n",
+          "TOKENS: 20\nmax_sub_tokens: $TOKENS\nauthorization { timeout: 2.0 }\n",
+          R"(server_tags: [ "<a&b>", "\"\\\t\n\x01\x08\x7f", "ü\xe2\x80\xa8" ], cluster {})"}) {
+      CAPTURE(text);
+      const auto file = dir.file("a.conf", text);
+      const auto test =
+          base::run_command({{support::Release::real("2.15").binary, "-t", "-c", file}});
+      CHECK_MESSAGE(
+          config::digest_of_tree(*nats::read_config(file)) == config::digest_in(test->output),
+          test->output);
+    }
+  }
+
+  TEST_CASE("the digest of a server before 2.12.6 leaves out the definitions of variables") {
+    const auto has_digest_of_2_11_17 = [](const std::string& tokens) {
+      return config::has_digest(
+          *nats::parse_config("TOKENS: " + tokens + R"(, max_sub_tokens: $TOKENS
+                  authorization { SECRET: "a<b&c", user: app, password: $SECRET })",
+                              "a.conf"),
+          "sha256:7b0f220ec675300f159393927691b66b29ab4b2be792d70129dc3c33bd1f41c6");
+    };
+    CHECK(has_digest_of_2_11_17("20"));
+    CHECK_FALSE(has_digest_of_2_11_17("10"));
   }
 
   TEST_CASE("a surplus brace and an include below a symlink are read as the server reads them") {
