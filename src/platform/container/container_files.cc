@@ -151,7 +151,8 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
     // A single-file mount keeps the old inode if the file is replaced, so a reload would not see
     // the new file.
     const auto mounts = host_.run({{"cat", fmt::format("/proc/{}/mountinfo", container_.pid)}});
-    return mounts && shows_file(mounts->output, path, mounted.string()) ? time : unknown;
+    if (!mounts || !mounts->ok()) return unknown;
+    return shows_file(mounts->output, path, mounted.string()) ? *time : base::WallTime::max();
   }
 
   const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));

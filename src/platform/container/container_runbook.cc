@@ -3,7 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "plan/secret_arguments.h"
+#include "platform/config_test_arguments.h"
 #include "platform/container/compose_file.h"
 #include "platform/container/compose_host.h"
 #include "platform/container/container_names.h"
@@ -92,11 +92,11 @@ class ContainerRunbook final : public Runbook {
     return ignoring_warnings(on_host(fmt::format(
         "{0} container inspect --format '{{{{range .Config.Env}}}}{{{{println .}}}}{{{{end}}}}' "
         "{1} |\n"
-        "  {0} run --rm --network none --env-file /dev/stdin --volumes-from {1}:ro {2} -t {3}",
+        "  {0} run --rm --network none --env-file /dev/stdin --volumes-from {1}:ro {2} {3}",
         engine(),
         name(),
         shell_word(release().image),
-        base::shell_line(plan::without_secrets(start_spec(node()).args)))));
+        base::shell_line(config_test_arguments(node())))));
   }
 
   Lines activate() const override { return select(release().image); }

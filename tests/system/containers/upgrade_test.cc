@@ -303,12 +303,12 @@ TEST_SUITE("rehearsal: containers") {
     };
     cluster.remove_old_user();  // in place
     const auto reloaded = reload_and_check();
-    CHECK_MESSAGE(!reloaded.has("config-maybe-edited"), reloaded.text);
+    CHECK_MESSAGE(!reloaded.has("-edited"), reloaded.text);
     const auto file = cluster.natsctl.dir() / (ContainerCluster::kNames.front() + ".conf");
     std::filesystem::copy_file(file, file.string() + ".new");
     std::filesystem::rename(file.string() + ".new", file);
     const auto replaced = reload_and_check();
-    CHECK_MESSAGE(replaced.has("config-maybe-edited"), replaced.text);
+    CHECK_MESSAGE(replaced.has("config-edited"), replaced.text);
   }
 
   TEST_CASE("the run pauses if a new container rejects its clients") {
@@ -321,8 +321,12 @@ TEST_SUITE("rehearsal: containers") {
         base::write_file(cluster.plan(), plan.erase(plan.find(kShortGates), kShortGates.size())));
     const auto clients = old_clients();
     cluster.remove_old_user();
-    const auto failed = cluster.natsctl.run(
-        {"upgrade", cluster.plan(), "--yes", "--accept", "disruptive-config-change:authorization"});
+    const auto failed =
+        cluster.natsctl.run({"upgrade",
+                             cluster.plan(),
+                             "--yes",
+                             "--accept",
+                             "config-edited,disruptive-config-change:authorization"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures from 3 clients"), failed.text);
     // The old image would load the same edited config, so reverting would not help.

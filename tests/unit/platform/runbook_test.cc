@@ -128,6 +128,23 @@ TEST_SUITE("platform: runbook") {
     CHECK(base::read_or_empty(written).find("--pass  a$b") != std::string::npos);
   }
 
+  TEST_CASE("the config test of each platform has the server's flags without their secrets") {
+    for (const auto& spec : {plan::ExecutorSpec{.dir = "/d"},
+                             plan::ExecutorSpec{.type = "docker", .container = "a"},
+                             plan::ExecutorSpec{.type = "kubernetes", .pod = "nats-0"}}) {
+      const plan::Node node{.name = "A",
+                            .config = "/a.conf",
+                            .args = {"--server_name=A", "--auth=s3cret", "--pid=a.pid"},
+                            .executor = spec};
+      const auto line = platform::make_runbook(node, kRunbookRelease)->test_config();
+      CAPTURE(line);
+      CHECK(line.contains("--server_name=A"));
+      CHECK(line.contains("--auth=placeholder"));
+      CHECK_FALSE(line.contains("s3cret"));
+      CHECK_FALSE(line.contains("a.pid"));
+    }
+  }
+
   TEST_CASE("a container is drained and started again, and keeps its restart policy") {
     const auto runbook = runbook_with({.type = "docker", .container = "a"});
     const auto lines = runbook->restart();
