@@ -442,7 +442,7 @@ TEST_SUITE("kubernetes: upgrades") {
     REQUIRE(cluster.helm_upgrade(replaced(users, "password: right", "password: typo")).exit_code ==
             0);
     const auto edited = cluster.natsctl({"--output", "json", "check", "plan.yaml"});
-    CHECK_MESSAGE(edited.has("config-maybe-edited"), edited.text);
+    CHECK_MESSAGE(edited.has("config-edited"), edited.text);
 
     REQUIRE(cluster.helm_upgrade("container: { env: { GOMEMLIMIT: 1Gi } }").exit_code == 0);
     is_refused({"restart", "--statefulset", "nats", "--yes"}, "GOMEMLIMIT");
