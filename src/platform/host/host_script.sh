@@ -785,11 +785,30 @@ verb_container_job() {
 verb_run_record() { access_document natsctl "$@"; }
 verb_history() { access_document natsctl.history "$@"; }
 
+# -> "yes", "no", or why the host cannot say. A missing flag means "no" only if something would create it: zypper, or a kernel hook of
+# unattended-upgrades, update-notifier-common or reboot-notifier.
+reboot_request() {
+  if [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || [ -e /run/ostree/staged-deployment ]; then
+    echo yes
+  elif command -v needs-restarting >/dev/null; then
+    root package needs-reboot >/dev/null 2>&1
+    case $? in 0) echo no ;; 1) echo yes ;; *) echo failed ;; esac
+  elif command -v zypper >/dev/null; then
+    echo no
+  elif command -v dnf >/dev/null || command -v yum >/dev/null; then
+    echo no-tool
+  elif (set +f && grep -qs reboot-required /etc/kernel/postinst.d/* /usr/share/kernel/postinst.d/*); then
+    echo no
+  elif command -v dpkg >/dev/null; then
+    echo no-hook
+  fi
+}
+
 # UNIT STORE: what machine.h needs to know
 verb_boot() {
   arg_unit=$1 arg_store=$2
   echo "id $(cat /proc/sys/kernel/random/boot_id)"
-  { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { root package needs-reboot >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
+  echo "requested $(reboot_request)"
   [ -z "$arg_unit" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$arg_unit" | sed 's/=/ /'
   [ -z "$arg_store" ] || { field store "$(with_file "$arg_store" readlink -m)"; echo "file_system $(with_file "$arg_store" stat -fc %T 2>/dev/null)"; }
 }
