@@ -199,7 +199,13 @@ StepResult reboot_member(Context& context) {
   auto former = base::read_or_empty(boot_file(context));
   const auto boot =
       former.empty() ? TRY(platform::read_boot(*node)) : TRY(wait_for_host(context, *node, {}));
-  if (former.empty() && context.step.args.contains(playbook::kIf) && !boot.is_requested) {
+  const bool is_optional = former.empty() && context.step.args.contains(playbook::kIf);
+  if (is_optional && boot.need == platform::RebootNeed::unknown) {
+    context.add_note(fmt::format("{} is rebooted, because it cannot say whether it needs to be: {}",
+                                 node->executor.host_name(),
+                                 boot.why_unknown));
+  }
+  if (is_optional && boot.need == platform::RebootNeed::not_required) {
     context.add_note(node->executor.host_name() + " does not need a reboot");
     const auto restart = restart_node();
     auto part = context.step;

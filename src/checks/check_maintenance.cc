@@ -23,6 +23,26 @@ const findings::Kind kCannotRunCommand(
          "--run works only on the local host or on hosts reached over ssh. --run-local runs a "
          "command locally, replacing {host} with the name of the server's machine."});
 
+const findings::Kind kRebootNeedUnknown(
+    {.id = "reboot-need-unknown",
+     .severity = findings::Severity::risk,
+     .why = "natsctl will reboot the host, although it may not need a reboot.",
+     .explanation =
+         "--reboot=if-required skips a reboot only if the host says that it needs none. "
+         "`needs-restarting -r` says so on dnf and yum hosts. With zypper, or with a kernel hook "
+         "that creates /run/reboot-required, the absence of the flag file does. Any other host "
+         "could keep running an outdated kernel unnoticed, so natsctl reboots it."});
+
+findings::Findings check_reboot_need(const plan::Node& node) {
+  const auto boot = platform::read_boot(node);
+  if (!boot) return {host_unreachable(node.name, boot.error())};
+  if (boot->need != platform::RebootNeed::unknown) return {};
+  return {kRebootNeedUnknown.at(
+      node.name,
+      fmt::format("The host cannot say whether it needs a reboot: {}.", boot->why_unknown),
+      "Fix that on the host, or pass --reboot to reboot every host.")};
+}
+
 std::vector<const plan::Node*> servers_on_host_of(const plan::Plan& plan, const plan::Node& node) {
   std::vector<const plan::Node*> servers;
   for (const auto* list : {&plan.nodes, &plan.excluded_nodes}) {
@@ -74,10 +94,12 @@ findings::Findings check_quorum_without_host(const plan::Plan& plan,
 findings::Findings check_maintenance(const Input& input) {
   findings::Findings found;
   std::vector<const plan::Node*> rebooted;
+  std::set<std::string> only_if_required;
   for (const auto& step : input.steps.list) {
     if (!step.type().maintains_host || !input.host(step.node)) continue;
     const auto* node = input.plan.find(step.node);
     if (step.type().restarts_member()) rebooted.push_back(node);
+    if (step.args.contains(playbook::kIf)) only_if_required.insert(node->name);
     if (const auto why = platform::find_command_blocker(*node);
         step.args.contains(playbook::kRun) && !why.empty())
       found.push_back(kCannotRunCommand.at(node->name, why + ".", "Use --run-local."));
@@ -87,6 +109,7 @@ findings::Findings check_maintenance(const Input& input) {
   std::mutex mutex;
   platform::for_each_node_parallel(rebooted, [&](const plan::Node& node) {
     auto some = check_reboot(input, node);
+    if (some.empty() && only_if_required.contains(node.name)) some = check_reboot_need(node);
     const std::lock_guard guard(mutex);
     by_node[node.name] = std::move(some);
   });

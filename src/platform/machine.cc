@@ -39,6 +39,15 @@ bool is_volatile(const HostResponse& boot) {
   return type == "tmpfs" || type == "ramfs" || base::is_below(boot.value("store"), "/tmp");
 }
 
+std::string explain_unknown_need(const std::string& answer) {
+  if (answer == "failed") return "`needs-restarting -r` failed";
+  if (answer == "no-tool") return "needs-restarting is not installed (package dnf-utils)";
+  if (answer == "no-hook")
+    return "nothing creates /run/reboot-required for a new kernel (package unattended-upgrades or "
+           "update-notifier-common)";
+  return "it has neither apt, dnf nor zypper";
+}
+
 }  // namespace
 
 std::string find_command_blocker(const plan::Node& node) {
@@ -64,7 +73,11 @@ base::Result<std::string> installed_version(const plan::Node& node) {
 
 base::Result<Boot> read_boot(const plan::Node& node) {
   const auto response = TRY(run_machine_verb(node, {"boot", "", ""}));
-  return Boot{.id = response.value("id"), .is_requested = response.is_set("requested")};
+  const auto id = response.value("id");
+  const auto answer = response.value("requested");
+  if (answer == "yes") return Boot{id, RebootNeed::required};
+  if (answer == "no") return Boot{id, RebootNeed::not_required};
+  return Boot{id, RebootNeed::unknown, explain_unknown_need(answer)};
 }
 
 base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan::fs::path& store) {

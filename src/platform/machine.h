@@ -28,9 +28,12 @@ base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
 // has no unit.
 base::Result<std::string> installed_version(const plan::Node& node);
 
+enum class RebootNeed { required, not_required, unknown };
+
 struct Boot {
-  std::string id;             // changes with each boot
-  bool is_requested = false;  // the OS reports that a reboot is required
+  std::string id;  // changes with each boot
+  RebootNeed need = RebootNeed::unknown;
+  std::string why_unknown = {};  // "needs-restarting is not installed"
 };
 
 base::Result<Boot> read_boot(const plan::Node& node);

@@ -374,15 +374,28 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
         plan, text.substr(0, text.find("\npolicy:")) + "\npolicy: { gates: { timeout: 12s } }\n"));
     const Words boots = {site.boot_of(1), site.boot_of(2), site.boot_of(3)};
     site.on(1, "touch /run/reboot-required");
+    site.on(2,
+            "mkdir -p /etc/kernel/postinst.d && echo 'touch /run/reboot-required' "
+            ">/etc/kernel/postinst.d/notify");
+    const auto unknown = site.natsctl({"check", "--reboot=if-required", "plan.yaml"}, "");
+    CHECK_MESSAGE(support::finds(unknown.text, "reboot-need-unknown", "n3"), unknown.text);
+    CHECK_FALSE(support::finds(unknown.text, "reboot-need-unknown", "n1"));
+    CHECK_FALSE(support::finds(unknown.text, "reboot-need-unknown", "n2"));
     REQUIRE(base::write_file(site.hosts.dir() / "h1/broken", ""));
-    const auto paused = site.natsctl({"restart", "--yes", "--reboot=if-required", "plan.yaml"}, "");
+    const auto paused = site.natsctl({"restart",
+                                      "--yes",
+                                      "--reboot=if-required",
+                                      "--accept",
+                                      "reboot-need-unknown",
+                                      "plan.yaml"},
+                                     "");
     CHECK_MESSAGE((paused.exit_code != 0 && paused.has("h1 did not come back within")),
                   paused.text);
     site.hosts.boot("h1");
     require_success(site.natsctl({"resume"}, ""));
     CHECK(site.boot_of(1) != boots[0]);
     CHECK(site.boot_of(2) == boots[1]);
-    CHECK(site.boot_of(3) == boots[2]);
+    CHECK(site.boot_of(3) != boots[2]);
   }
 
   TEST_CASE("a version change by a package upgrade is detected, and its rules are checked") {
