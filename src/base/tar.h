@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -12,9 +13,13 @@
 namespace base {
 
 struct TarFile {
-  std::string name;  // without directories
+  std::string name;
   std::string text;
   std::string link = {};  // target, if the entry is a symbolic link
+  std::uint64_t mode = 0644;
+  std::uint64_t user = 0;
+  std::uint64_t group = 0;
+  std::uint64_t modified = 0;  // seconds since 1970
 };
 
 // Returns the first file or symlink in the archive, restricted to the names that `matches` if it
@@ -23,9 +28,9 @@ struct TarFile {
 Result<TarFile> read_tar(const std::string& archive,
                          const std::function<bool(const std::string& name)>& matches = nullptr);
 
-// Returns the archive entry for a world-readable file. `path` must be relative and at most 99 bytes
-// long. An archive is a sequence of entries followed by end_of_tar().
-std::string tar_entry(const std::string& path, const std::string& text);
+// Returns the archive entry for a file or symlink, whose name must be a relative path. An archive is
+// a sequence of entries followed by end_of_tar().
+std::string tar_entry(const TarFile& file);
 std::string end_of_tar();
 
 }  // namespace base

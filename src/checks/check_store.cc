@@ -19,7 +19,8 @@ const findings::Kind kStoreNotOnVolume(
      .why = "The server has to resync its replicas from its peers after every restart.",
      .explanation =
          "When a container or Pod is recreated, only files on volumes survive, so a JetStream "
-         "store anywhere else is wiped. See store-not-persistent for streams that have no other "
+         "store anywhere else is wiped. Quadlet and --rm also delete anonymous volumes. See "
+         "store-not-persistent for streams that have no other "
          "replica."});
 
 bool is_inside(const std::string& directory, const std::string& volume) {
@@ -62,11 +63,12 @@ findings::Findings check_store(const Input& input) {
     if (!config) continue;
     if (const auto* host = input.host(name); host && lacks_volume(*config, *host)) {
       const auto store = config->jetstream().store_dir;
-      found.push_back(kStoreNotOnVolume.at(name,
-                                           "The JetStream store " + store + " is not on a volume.",
-                                           "Mount a volume there. It starts empty, so first back "
-                                           "up the streams that have one replica."));
-      causes[name] = fmt::format("{} on {}, which is not on a volume", store, name);
+      found.push_back(kStoreNotOnVolume.at(
+          name,
+          "The JetStream store " + store + " is not on a persistent volume.",
+          "Mount a named or persistent volume there. It starts empty, so first back "
+          "up the streams that have one replica."));
+      causes[name] = fmt::format("{} on {}, which is not on a persistent volume", store, name);
       remedies[name] = "mount a volume for the store";
     } else if (changes_store_dir(*node, input.now, *config)) {
       causes[name] = "the store that " + name + " will no longer use";

@@ -2,6 +2,7 @@
 #include "platform/container/compose_changes.h"
 
 #include "base/text.h"
+#include "platform/container/compose_start.h"
 
 #include <algorithm>
 #include <regex>
@@ -14,11 +15,6 @@ using base::Json;
 
 const Json& service_definition(const Json& config, const Container& container) {
   return config["services"][compose_of(container).value_or(ComposeService()).service];
-}
-
-// Undoes Compose's escaping of "$" as "$$".
-std::string without_escapes(const std::string& text) {
-  return std::regex_replace(text, std::regex(R"(\$\$)"), "$$");
 }
 
 bool has_volume(const Container& container, const Json& volume, const Json& config) {
@@ -83,11 +79,11 @@ std::vector<std::string> changed_settings(const Json& config, const Container& c
   std::vector<std::string> keys;
 
   auto command = service["command"].texts();
-  std::transform(command.begin(), command.end(), command.begin(), without_escapes);
+  std::transform(command.begin(), command.end(), command.begin(), without_compose_escapes);
   if (!command.empty() && command != current["Cmd"].texts()) keys.emplace_back("command");
 
   const auto is_set = [&](const Json::Field& variable) {
-    const auto entry = variable.first + "=" + without_escapes(variable.second.text());
+    const auto entry = variable.first + "=" + without_compose_escapes(variable.second.text());
     return variable.second.is_null() || std::ranges::contains(current["Env"].texts(), entry);
   };
   if (!std::ranges::all_of(service["environment"].fields(), is_set))

@@ -4,10 +4,14 @@
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "platform/container/compose_start.h"
+#include "platform/container/container_files.h"
 #include "platform/container/container_names.h"
+#include "platform/container/container_start.h"
 
 #include <algorithm>
 #include <map>
+#include <regex>
 #include <utility>
 
 #include <fmt/format.h>
@@ -34,8 +38,10 @@ const findings::Kind kComposeUnavailable(
          "up` changes nothing. This requires Compose 2.19 or later on the host with the project's "
          "files, read access to those files, and one container per service. The project must have "
          "been started by Compose 2 or later, and its networks and volumes must match the "
-         "files.\n\nOtherwise, natsctl replaces each container with a copy that uses the new "
-         "image, and still updates the image in the files if it can. Compose treats these copies "
+         "files. The server must not depend on files that were copied into the container by "
+         "hand.\n\nOtherwise, natsctl replaces each container with a copy that has these files and "
+         "the new image, and still updates the image in the files if it can. Compose treats these "
+         "copies "
          "as outdated. The run summary lists the commands to recreate them one at a time."});
 
 const findings::Kind kComposePending(
@@ -100,17 +106,34 @@ std::size_t count_image(const std::vector<std::string>& images, const std::strin
 bool is_from_compose_v2(const Container& container) {
   return container.labels.contains(kConfigHashLabel) &&
          !label_of(container, "com.docker.compose.version").starts_with("1.") &&
-         !container.labels.contains("io.podman.compose.project");
+         !is_from_podman_compose(container);
 }
 
 }  // namespace
 
-ComposeProject::ComposeProject(const plan::Node& node, Container container, Json containers)
+ComposeProject::ComposeProject(const plan::Node& node,
+                               Container container,
+                               Json containers,
+                               ContainerContents contents)
     : node_(node),
       container_(std::move(container)),
       service_(compose_of(container_).value_or(ComposeService())),
       containers_(std::move(containers)),
+      contents_(std::move(contents)),
       host_(node.executor, service_) {}
+
+Result<ComposeProject> open_compose_project(Engine& engine,
+                                            const plan::Node& node,
+                                            const Container& container) {
+  const auto read = [&engine, container](const plan::fs::path& file) -> Result<std::string> {
+    return TRY(read_container_file(engine, container, file)).text;
+  };
+  const auto find_added = [&engine, container, config = node.config] {
+    return find_added_files(engine, container, config);
+  };
+  return ComposeProject(
+      node, container, TRY(engine.get("/containers/json?all=1")), {read, find_added});
+}
 
 // ---- Compose files
 
@@ -154,13 +177,19 @@ std::string ComposeProject::short_name(const plan::fs::path& file) const {
 
 findings::Findings ComposeProject::audit_image(const std::string& image) {
   if (is_same_image(image, container_.image_name)) return {};
+  findings::Findings found;
+  // audit() reports the other causes, which also affect a restart.
+  const auto usable = is_from_podman_compose(container_) ? check_recreation() : check_added_files();
+  if (!usable) found.push_back(unavailable_finding(usable.error()));
+
   const auto edit = plan_edit(image);
   // audit() reports files that cannot be read.
-  if (edit || (!service_.files.empty() && !host_.read(service_.files.front()))) return {};
-  return {kComposeImage.at(
+  if (edit || (!service_.files.empty() && !host_.read(service_.files.front()))) return found;
+  found.push_back(kComposeImage.at(
       node_.name,
       fmt::format("natsctl cannot change the image in the Compose file: {}.", edit.error().what),
-      "Fix the problem, or edit the file yourself as shown in the run summary.")};
+      "Fix the problem, or edit the file yourself as shown in the run summary."));
+  return found;
 }
 
 std::string ComposeProject::describe_edit(const std::string& image) {
@@ -210,6 +239,9 @@ Result<Json> ComposeProject::config() {
   if (!config_) {
     const auto result = TRY(host_.compose({"config", "--format", "json", service_.service}));
     config_ = TRY(Json::parse(result.output));
+    static const std::regex warning(R"(The \W*(\w+)\W* variable is not set)");
+    if (std::smatch match; std::regex_search(result.errors, match, warning))
+      unset_variable_ = match[1];
   }
   return *config_;
 }
@@ -255,13 +287,132 @@ Result<ComposeEffect> ComposeProject::dry_run(const std::string& image, Dependen
   return read_dry_run(result.output + result.errors, container_.name);
 }
 
+// ---- what Compose adds at a start
+
+// Compose prints no variable of a secret, but resolves it in a label, from the same sources.
+Result<Files> ComposeProject::inline_contents() {
+  const auto files = inline_files_of(TRY(config()), service_.service);
+  const std::string unset = "natsctl-unset";
+  auto labels = Json::object();
+  for (const auto& file : files) {
+    if (!file.variable.empty())
+      labels.set("natsctl." + file.variable, fmt::format("${{{}-{}}}", file.variable, unset));
+  }
+  if (!labels.fields().empty()) {
+    const auto resolved = TRY(host_.compose({"config", "--format", "json", service_.service},
+                                            Json::object({{"labels", labels}}).dump()));
+    labels = TRY(Json::parse(resolved.output))["services"][service_.service]["labels"];
+  }
+
+  Files contents;
+  for (const auto& [path, content, variable] : files) {
+    const auto text =
+        variable.empty() ? content : without_compose_escapes(labels["natsctl." + variable].text());
+    if (!variable.empty() && text == unset) {
+      return Error(ErrorCode::refused,
+                   fmt::format("the variable {} for {} is not set", variable, path.string()));
+    }
+    contents[path] = text;
+  }
+  return contents;
+}
+
+Result<Files> ComposeProject::differing_files() {
+  if (differing_files_) return *differing_files_;
+  Files differing;
+  for (const auto& [path, text] : TRY(inline_contents())) {
+    const auto present = contents_.read(path);
+    if (!present && present.error().code != ErrorCode::not_found) return present.error();
+    if (present ? *present == text : text.empty()) continue;  // Compose creates no empty file
+    if (text.empty()) return Error(ErrorCode::refused, path.string() + " would be empty");
+    // A password that is replaced with an empty string turns authentication off.
+    if (!unset_variable_.empty()) {
+      return Error(
+          ErrorCode::refused,
+          fmt::format(
+              "{} would change, and the variable {} is not set", path.string(), unset_variable_));
+    }
+    differing[path] = text;
+  }
+  return differing_files_.emplace(std::move(differing));
+}
+
+Result<void> ComposeProject::check_inline_files() {
+  TRY(differing_files());
+  return {};
+}
+
+Files ComposeProject::find_pending_files() {
+  if (!is_from_compose_v2(container_)) return {};
+  const auto differing = differing_files();
+  if (!differing || differing->empty() || !check_recreation() || !check_added_files()) return {};
+  return *differing;
+}
+
+bool ComposeProject::supplies(const plan::fs::path& file) {
+  const auto known = config();
+  return known &&
+         std::ranges::contains(inline_files_of(*known, service_.service), file, &InlineFile::path);
+}
+
+bool ComposeProject::files_mention(const std::vector<std::string>& keys) {
+  return std::ranges::any_of(service_.files, [&](const plan::fs::path& file) {
+    const auto text = host_.read(file);
+    return text && std::ranges::any_of(keys, [&](const auto& key) { return text->contains(key); });
+  });
+}
+
+bool ComposeProject::has_hooks() {
+  if (!is_from_compose_v2(container_)) return false;
+  const auto known = config();
+  return known ? has_start_hooks(*known, service_.service)
+               : files_mention({"pre_start:", "post_start:"});
+}
+
+bool ComposeProject::has_inline_files() {
+  const auto known = config();
+  return known ? !inline_files_of(*known, service_.service).empty()
+               : files_mention({"configs:", "secrets:"});
+}
+
+Result<void> ComposeProject::check_added_files() {
+  const auto added = TRY(contents_.find_added());
+  const auto known = added.empty() ? Json() : config();
+  if (!known) return {};  // check_recreation() reports it
+  const auto mounts = mount_targets_of(*known, service_.service);
+  std::vector<std::string> lost;
+  for (const auto& file : added) {
+    const auto has_file = [&](const auto& mount) { return base::is_below(file.name, mount); };
+    if (!supplies(file.name) && std::ranges::none_of(mounts, has_file) &&
+        !is_generated_at_start(container_, file))
+      lost.push_back(file.name);
+  }
+  if (lost.empty()) return {};
+  return Error(ErrorCode::refused,
+               "a new one would lack what was copied into this one or edited there: " +
+                   base::first_few(lost, kMaxServiceNames));
+}
+
+Result<void> ComposeProject::check_start_without_compose() {
+  if (has_hooks()) return Error(ErrorCode::refused, "only Compose can run the service's hooks");
+  if (has_ever_started(container_) || container_.labels.contains(kSourceLabel) ||
+      !is_from_compose_v2(container_) || !has_inline_files())
+    return {};
+  return Error(ErrorCode::refused, "only Compose can copy the configs and secrets into it");
+}
+
+// ---- recreation
+
 // Fails unless Compose can recreate the container without side effects.
 Result<void> ComposeProject::check_recreation() {
   const auto refuse = [](std::string why) { return Error(ErrorCode::refused, std::move(why)); };
   if (service_.files.empty()) return refuse("its labels do not reference a Compose file");
+  if (is_from_podman_compose(container_))
+    return refuse("it was created by podman-compose, which natsctl does not run");
   TRY(host_.read(service_.files.front()));
   if (!is_from_compose_v2(container_)) return refuse("it was not created by Compose 2 or later");
   if (count_replicas(containers_, service_) > 1) return refuse("its service has several replicas");
+  TRY(check_inline_files());
   const auto effect = TRY(dry_run(container_.image_name, Dependencies::omitted));
   if (effect.others.empty()) return {};
   return refuse("it would also change " + base::first_few(effect.others, 1));
@@ -271,7 +422,7 @@ Result<void> ComposeProject::check_recreation() {
 // has false positives. A dry run also recreates a container whose tag has moved to a different
 // image. Before Compose 2.29.3, the hash of a service depends on --no-deps.
 // Source: docker/compose, pkg/compose/hash.go.
-bool ComposeProject::has_pending_changes() {
+bool ComposeProject::has_changed_settings() {
   const auto& image = container_.image_name;
   for (const auto dependencies : {Dependencies::omitted, Dependencies::included}) {
     if (const auto effect = dry_run(image, dependencies); effect && !effect->recreates)
@@ -281,18 +432,35 @@ bool ComposeProject::has_pending_changes() {
   return !is_same || !*is_same;
 }
 
+// The hash of a service does not cover the content of its configs and secrets.
+bool ComposeProject::has_pending_changes() {
+  if (is_from_podman_compose(container_)) return false;
+  const auto differing = differing_files();
+  return (differing && !differing->empty()) || has_changed_settings();
+}
+
+findings::Finding ComposeProject::unavailable_finding(const Error& cause) {
+  const auto what = fmt::format("Compose cannot recreate the container: {}.", cause.what);
+  const auto* remedy =
+      is_from_podman_compose(container_) ? "Accept this to have natsctl copy the container instead."
+      : check_recreation() ? "Copy these files to the host, and mount them in the Compose file."
+                           : "Fix the problem on the host that has the project's files.";
+  const auto needed = check_start_without_compose();
+  if (needed) return kComposeUnavailable.at(node_.name, what, remedy);
+  return kStartUnknown.at(node_.name, fmt::format("{} But {}.", what, needed.error().what), remedy);
+}
+
 findings::Findings ComposeProject::audit() {
-  if (const auto usable = check_recreation(); !usable) {
-    return {kComposeUnavailable.at(
-        node_.name,
-        fmt::format("Compose cannot recreate the container: {}.", usable.error().what),
-        "Fix the problem on the host that has the project's files.")};
-  }
+  if (is_from_podman_compose(container_)) return {};  // a restart keeps the container
+  if (const auto usable = check_recreation(); !usable) return {unavailable_finding(usable.error())};
 
   auto keys = manual_settings(*config_, container_);
   if (has_pending_changes()) {
+    if (const auto kept = check_added_files(); !kept) return {unavailable_finding(kept.error())};
     const auto changed = changed_settings(*config_, container_);
     keys.insert(keys.end(), changed.begin(), changed.end());
+    for (const auto& [file, text] : *differing_files_)
+      keys.push_back("the content of " + file.string());
     if (keys.empty()) keys.emplace_back("see `docker compose config`");
   }
 
@@ -304,18 +472,45 @@ findings::Findings ComposeProject::audit() {
                          "Unless the change is intended, update the file to match the container.")};
 }
 
+// `compose start` would also start the dependencies, and wait for them.
+Result<RestartJob> ComposeProject::compose_job(const std::string& image,
+                                               const std::vector<std::string>& recreation) {
+  const auto overrides = TRY(override_for(image));
+  RestartJob job{.old = container_};
+  if (!recreation.empty()) job.command = host_.compose_command(recreation, overrides);
+  if (has_hooks() || has_inline_files()) {
+    job.start_command = host_.compose_command({"up",
+                                               "-d",
+                                               "--no-recreate",
+                                               "--no-build",
+                                               "--pull",
+                                               "never",
+                                               "--no-deps",
+                                               service_.service},
+                                              overrides);
+  }
+  job.needs_this_machine = node_.executor.is_remote() && !host_.is_remote();
+  job.needs_root = host_.compose_needs_root();
+  return job;
+}
+
+Result<RestartJob> ComposeProject::plan_start() {
+  const auto needed = check_start_without_compose();
+  if (needed) return RestartJob{.old = container_};
+  if (auto usable = check_recreation(); !usable)
+    return std::move(usable).error().in(container_.name + ": " + needed.error().what);
+  return compose_job(container_.image_name, {});
+}
+
 Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
   TRY(check_recreation());
+  TRY(check_added_files());
   // Avoid --no-deps if possible. With it, Compose does not record the container's dependencies, and
   // versions before 2.29.3 recreate the container at the next `up`.
   const auto effect = dry_run(image, Dependencies::included);
   const bool is_alone = effect && effect->recreates && effect->others.empty();
-  const auto arguments = up_arguments(is_alone ? Dependencies::included : Dependencies::omitted);
-  const auto overrides = TRY(override_for(image));
-  return RestartJob{.old = container_,
-                    .command = host_.compose_command(arguments, overrides),
-                    .needs_this_machine = node_.executor.is_remote() && !host_.is_remote(),
-                    .needs_root = host_.compose_needs_root()};
+  return compose_job(image,
+                     up_arguments(is_alone ? Dependencies::included : Dependencies::omitted));
 }
 
 // ---- manual steps for the operator
@@ -360,12 +555,18 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
   const auto effect = !is_copy && container_.labels.contains("com.docker.compose.replace")
                           ? dry_run(image, Dependencies::included)
                           : ComposeEffect();
-  if (is_copy || (effect && effect->recreates)) {
-    sentences.push_back(
-        "The next `docker compose up` would recreate the containers. Recreate them yourself first, "
-        "one server at a time: " +
-        host_.compose_line({"up", "-d", "--no-deps", service_.service}));
+  if (!is_copy && !(effect && effect->recreates)) return sentences;
+  if (const auto kept = check_added_files(); !kept) {
+    sentences.push_back(fmt::format(
+        "The next `docker compose up` would recreate the container, and {}. Mount these files in "
+        "the Compose file, and run `natsctl restart`.",
+        kept.error().what));
+    return sentences;
   }
+  sentences.push_back(
+      "The next `docker compose up` would recreate the containers. Recreate them yourself first, "
+      "one server at a time: " +
+      host_.compose_line({"up", "-d", "--no-deps", service_.service}));
   return sentences;
 }
 

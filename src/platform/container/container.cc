@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container.h"
 
+#include "base/files.h"
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -81,6 +83,13 @@ std::vector<plan::fs::path> listed_files(const std::string& list, const plan::fs
   return files;
 }
 
+// Both engines name such a volume with 64 random hex digits.
+bool is_anonymous_volume(const Json& mount) {
+  constexpr std::size_t kDigits = 64;
+  const auto name = mount["Name"].text();
+  return name.size() == kDigits && name.find_first_not_of("0123456789abcdef") == name.npos;
+}
+
 }  // namespace
 
 std::string label_of(const Container& container, const std::string& name) {
@@ -151,6 +160,20 @@ base::ProcessId process_of(const Container& container) {
 // Docker reports an empty directory if neither the image nor the container sets one.
 plan::fs::path working_directory_of(const Container& container) {
   return plan::fs::path("/") / container.response["Config"]["WorkingDir"].text();
+}
+
+std::map<std::string, std::string> environment_of(const Container& container) {
+  std::map<std::string, std::string> environment;
+  for (const auto& entry : container.response["Config"]["Env"].texts()) {
+    const auto equals = entry.find('=');
+    if (equals != entry.npos) environment[entry.substr(0, equals)] = entry.substr(equals + 1);
+  }
+  return environment;
+}
+
+// Both engines report Go's zero time.
+bool has_ever_started(const Container& container) {
+  return !container.started_text.starts_with("0001-");
 }
 
 std::vector<PublishedPort> published_ports(const Container& container) {
@@ -228,16 +251,31 @@ bool has_restart_policy(const Container& container) {
   return restart_policy_of(container)["Name"].text() != "no";
 }
 
-std::vector<std::string> persistent_directories(const Container& container) {
+// Podman sets the label only on a container that the unit has created.
+bool is_recreated_at_start(const Container& container, const plan::ExecutorSpec& spec) {
+  return container.response["HostConfig"]["AutoRemove"].boolean() ||
+         (!spec.service.empty() && spec.service == unit_of(container) && !compose_of(container));
+}
+
+std::vector<std::string> persistent_directories(const Container& container,
+                                                const plan::ExecutorSpec& spec) {
   std::vector<std::string> directories;
   for (const auto& mount : container.response["Mounts"].items()) {
-    if (mount["Type"].text() != "tmpfs") directories.push_back(mount["Destination"].text());
+    const bool is_deleted = is_anonymous_volume(mount) && is_recreated_at_start(container, spec);
+    if (mount["Type"].text() != "tmpfs" && !is_deleted)
+      directories.push_back(mount["Destination"].text());
   }
   return directories;
 }
 
+bool is_mounted(const Container& container, const plan::fs::path& path) {
+  return std::ranges::any_of(container.response["Mounts"].items(), [&](const Json& mount) {
+    return base::is_below(path, mount["Destination"].text());
+  });
+}
+
 std::string unit_of(const Container& container) {
-  return label_of(container, "PODMAN_SYSTEMD_UNIT");
+  return label_of(container, kUnitLabel);
 }
 
 std::optional<Orchestrator> orchestrator_of(const Container& container) {
@@ -262,6 +300,10 @@ std::optional<ComposeService> compose_of(const Container& container) {
   if (service.directory.empty() && !service.files.empty())
     service.directory = service.files.front().parent_path();
   return service;
+}
+
+bool is_from_podman_compose(const Container& container) {
+  return container.labels.contains("io.podman.compose.project");
 }
 
 std::string text_of_logs(const std::string& raw) {

@@ -54,6 +54,11 @@ base::ProcessId process_of(const Container& container);
 // Returns the directory in which the container's command starts.
 plan::fs::path working_directory_of(const Container& container);
 
+std::map<std::string, std::string> environment_of(const Container& container);
+
+// Returns false for a container that has only been created.
+bool has_ever_started(const Container& container);
+
 // A container port and the host address that it is published on.
 struct PublishedPort {
   int container_port = 0;
@@ -89,12 +94,21 @@ std::string stop_signal_of(const Container& container);
 base::Json restart_policy_of(const Container& container);
 bool has_restart_policy(const Container& container);  // true unless the policy is "no"
 
-// Returns the mount points of volumes and host directories. All other files are deleted with the
-// container.
-std::vector<std::string> persistent_directories(const Container& container);
+// Returns whether each start of the server needs a new container, as with Quadlet or --rm.
+bool is_recreated_at_start(const Container& container, const plan::ExecutorSpec& spec);
 
-// Returns the systemd unit that recreates the container whenever the unit starts, or an empty
-// string if there is none.
+// Returns the mount points of volumes and host directories. All other files are deleted with the
+// container. So are the anonymous volumes of a container that is recreated at each start.
+std::vector<std::string> persistent_directories(const Container& container,
+                                                const plan::ExecutorSpec& spec);
+
+// Returns whether the path is in a volume, a bind mount or a tmpfs.
+bool is_mounted(const Container& container, const plan::fs::path& path);
+
+inline constexpr const char* kUnitLabel = "PODMAN_SYSTEMD_UNIT";
+
+// Returns the systemd unit that the container's label names, or an empty string. See
+// find_owning_unit().
 // Source: podman-generate-systemd(1), podman-systemd.unit(5).
 std::string unit_of(const Container& container);
 
@@ -122,6 +136,9 @@ struct ComposeService {
 };
 
 std::optional<ComposeService> compose_of(const Container& container);
+
+// podman-compose sets the labels of Docker Compose too, but has other commands.
+bool is_from_podman_compose(const Container& container);
 
 // Strips the tag and digest from an image reference: "example.com:5000/nats:2.10" ->
 // "example.com:5000/nats".

@@ -57,10 +57,10 @@ std::string network_mode(const Container& container) {
 void check_lifecycle(AuditReport& report,
                      const Container& container,
                      const plan::ExecutorSpec& executor) {
-  const auto unit = unit_of(container);
-  if (container.response["HostConfig"]["AutoRemove"].boolean() && unit.empty()) {
+  if (container.response["HostConfig"]["AutoRemove"].boolean() && executor.service.empty()) {
     report.add(kContainerUnsupported,
-               "The container was started with --rm, so it is deleted when the server exits.",
+               "The container was started with --rm, so it is deleted when the server exits, and "
+               "natsctl knows no systemd unit that would recreate it.",
                "Recreate the container without --rm.");
   }
 
@@ -75,18 +75,6 @@ void check_lifecycle(AuditReport& report,
     report.add(kContainerPaused,
                "The container is paused.",
                fmt::format("Run `{} unpause CONTAINER`.", executor.type));
-
-  if (unit == executor.service) return;
-  if (unit.empty()) {
-    report.add(kPlanMismatch,
-               "The container is not managed by a systemd unit.",
-               "Remove executor.service.");
-  } else {
-    report.add(
-        kPlanMismatch,
-        fmt::format("The systemd unit {} would recreate the container with the old image.", unit),
-        fmt::format("Add `service: {}` to executor.", unit));
-  }
 }
 
 // Reports addresses that may change: engines assign a new address to a new container unless a fixed

@@ -9,6 +9,7 @@
 #include "platform/container/container_files.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
+#include "platform/container/container_start.h"
 #include "platform/container/engine.h"
 #include "platform/host/host_discovery.h"
 #include "platform/platform.h"
@@ -144,18 +145,21 @@ bool runs_nats_server(const Container& container) {
 }
 
 // `host` is the address of the engine's host as reached from here.
-Candidate candidate_of(const Container& container,
-                       plan::ExecutorSpec spec,
-                       const std::string& host) {
+Result<Candidate> candidate_of(Engine& engine,
+                               const Container& container,
+                               plan::ExecutorSpec spec,
+                               const std::string& host) {
   auto listens =
       container.running ? reachable_addresses(container, host, spec) : std::vector<plan::Address>();
   const bool has_address =
       container.running ? !addresses_of(container).empty() : !has_host_network(container);
 
   spec.container = container.name;
-  spec.service = unit_of(container);
-  // Rootless Podman uses a per-user socket and systemd user units.
-  spec.user_unit = !spec.service.empty() && engine_socket(spec).string().contains("/run/user/");
+  const auto details = TRY(fetch_podman_details(engine, spec, container));
+  if (const auto owner = TRY(find_owning_unit(spec, container, details))) {
+    spec.service = owner->unit.name;
+    spec.user_unit = owner->unit.is_user_unit;
+  }
 
   Installation installation{.executor = spec,
                             .command = container.command,
@@ -173,11 +177,11 @@ Candidate candidate_of(const Container& container,
     installation.published.emplace(port.container_port, port.host_address);
 
   auto problem = find_orchestrator_problem(container, listens, spec);
-  return {.name = "container " + container.name,
-          .installation = std::move(installation),
-          .listens = std::move(listens),
-          .is_server = runs_nats_server(container),
-          .problem = std::move(problem)};
+  return Candidate{.name = "container " + container.name,
+                   .installation = std::move(installation),
+                   .listens = std::move(listens),
+                   .is_server = runs_nats_server(container),
+                   .problem = std::move(problem)};
 }
 
 // Returns the container under its permanent name, even if it is stopped or being replaced.
@@ -296,7 +300,7 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
   containers.insert(containers.end(), named.begin(), named.end());
 
   for (const auto& container : containers)
-    candidates.push_back(candidate_of(container, spec, host));
+    candidates.push_back(TRY(candidate_of(*engine, container, spec, host)));
   return {};
 }
 

@@ -16,6 +16,7 @@
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/container/container_signal.h"
+#include "platform/container/container_start.h"
 #include "platform/container/mac_addresses.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_executor.h"
@@ -75,6 +76,15 @@ bool is_older_release(const std::string& one, const std::string& other) {
 // resolve them as root.
 Error read_only_file_error(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
+}
+
+Error inline_file_error(const plan::Node& node, const plan::fs::path& file) {
+  return {
+      ErrorCode::refused,
+      fmt::format("{}: Compose copies {} into the container only at its start; change it in the "
+                  "Compose project, and run `natsctl restart`",
+                  node.name,
+                  file.string())};
 }
 
 // Returns the operation of root.sh that runs the engine's CLI with these arguments.
@@ -180,7 +190,7 @@ Result<Facts> ContainerExecutor::facts() {
   facts.is_restarting = state.is_in_progress;
   const auto activation = valid_activation(found, state);
   if (activation) facts.active_release = activation->version;
-  facts.persistent_directories = persistent_directories(current);
+  facts.persistent_directories = persistent_directories(current, node_.executor);
 
   for (const auto& [release, staged] : record.releases) {
     const auto found_image = images_.inspect(staged.id);
@@ -210,8 +220,20 @@ Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*confi
   audit_context.has_cli = TRY(inspect_engine_host(node_.executor)).has_cli;
   const auto current = TRY(container());
   auto found = audit_container(current, node_, audit_context);
+  findings::append(found, TRY(audit_next_start(current, TRY(restart_.state()))));
   if (auto project = TRY(compose_project())) findings::append(found, project->audit());
   return found;
+}
+
+Result<findings::Findings> ContainerExecutor::audit_next_start(const Container& current,
+                                                               const RestartState& state) {
+  const auto image = awaits_other_image(current, state) ? state.activation->image : "";
+  return audit_start(TRY(fetch_start_facts(*engine_, node_, current)), node_, image);
+}
+
+Result<Container> ContainerExecutor::model_of(const Container& container) {
+  const auto details = TRY(fetch_podman_details(*engine_, node_.executor, container));
+  return with_podman_details(*engine_, container, details);
 }
 
 Result<void> ContainerExecutor::adopt(const std::string& running_version) {
@@ -244,10 +266,14 @@ std::string ContainerExecutor::name_of(const ContainerRecord::Staged& staged) {
 
 Result<std::optional<ComposeProject>> ContainerExecutor::compose_project() {
   if (unit_) return std::optional<ComposeProject>();
-  auto current = TRY(container());
+  const auto current = TRY(container());
   if (!compose_of(current)) return std::optional<ComposeProject>();
-  auto containers = TRY(engine_->get("/containers/json?all=1"));
-  return std::optional(ComposeProject(node_, std::move(current), std::move(containers)));
+  return std::optional(TRY(open_compose_project(*engine_, node_, current)));
+}
+
+Result<Files> ContainerExecutor::pending_files(const Container& current) {
+  if (unit_ || !compose_of(current)) return Files();
+  return TRY(open_compose_project(*engine_, node_, current)).find_pending_files();
 }
 
 // ---- activation and restart
@@ -328,8 +354,9 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
   const auto old_image = TRY(engine_->image(model.image));
   const auto new_image = TRY(images_.inspect(activation.image_id));
   const auto mac_addresses = TRY(fetch_mac_addresses(*engine_, node_.executor, model));
+  const auto added = TRY(find_added_files(*engine_, model, node_.config));
   const auto spec = copy_container_spec(
-      model,
+      TRY(model_of(model)),
       old_image,
       {.image = activation.image,
        .image_id = activation.image_id,
@@ -339,6 +366,7 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
 
   const auto created =
       TRY(engine_->post("/containers/create?name=" + base::url_encode(name), spec.body));
+  TRY(put_container_files(*engine_, name, added));
   for (const auto& [network, endpoint] : spec.networks) {
     // Podman's response is not JSON.
     TRY(engine_->request(
@@ -371,11 +399,15 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
     TRY(remove_others(label_of(*current, kSourceLabel)));
     auto job = project->plan_recreation(next.image);
     if (job || is_interruption(job.error())) return job;
+    if (const auto optional = project->check_start_without_compose(); !optional)
+      return std::move(job).error().in(name_ + ": " + optional.error().what);
     base::log::debug("{}: not using Compose: {}", name_, job.error().what);
   }
 
-  RestartJob job{current};
-  if (changes_image) job.next = TRY(prepare_copy(*current, next));
+  if (changes_image) return RestartJob{.old = current, .next = TRY(prepare_copy(*current, next))};
+  auto job = project ? TRY(project->plan_start()) : RestartJob{current};
+  // Compose would take a leftover copy for a replica.
+  if (!job.start_command.empty()) TRY(remove_others());
   return job;
 }
 
@@ -389,6 +421,8 @@ Result<void> ContainerExecutor::restart(const RestartSpec& spec) {
   const auto found = TRY(running());
   if (!found || process_of(*found) != spec.server) return not_running(spec.server);
   if (state.is_in_progress) return {};
+  // A rollback has no audit, and the deployment may have changed since that of a run.
+  TRY(start_refusal(TRY(audit_next_start(*found, state))));
   auto job = TRY(prepare(found, state));
   job.stop = spec;
   const bool needs_client =
@@ -488,15 +522,10 @@ Result<ServerExit> ContainerExecutor::find_exit(const base::ProcessId& id) {
 }
 
 Result<ServerContext> ContainerExecutor::context() {
-  const auto current = TRY(container());
-  const auto config = current.response["Config"];
+  const auto current = TRY(model_of(TRY(container())));
   ServerContext context;
   context.arguments = current.command;
-  for (const auto& entry : config["Env"].texts()) {
-    const auto equals = entry.find('=');
-    if (equals != entry.npos)
-      context.environment[entry.substr(0, equals)] = entry.substr(equals + 1);
-  }
+  context.environment = environment_of(current);
   context.directory = working_directory_of(current);
   return context;
 }
@@ -505,9 +534,13 @@ Result<findings::Findings> ContainerExecutor::audit_release(const plan::Release&
   const auto response = images_.inspect(release.image);
   if (!response && response.error().code != ErrorCode::not_found) return response.error();
   const auto current = TRY(container());
-  auto found = response ? TRY(images_.audit(*response, release, current))
+  auto found = response ? TRY(images_.audit(*response, release, TRY(model_of(current))))
                         : findings::Findings{findings::kNotChecked.at(
                               node_.name, release.image + " has not been pulled yet.")};
+  if (!response || image_id((*response)["Id"].text()) != current.image) {
+    const auto facts = TRY(fetch_start_facts(*engine_, node_, current));
+    findings::append(found, audit_start(facts, node_, release.image));
+  }
   if (auto project = TRY(compose_project()))
     findings::append(found, project->audit_image(release.image));
   return found;
@@ -566,7 +599,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
                     release.image,
                     short_id(staged.id)));
   }
-  const auto found = TRY(images_.audit(*response, release, current));
+  const auto found = TRY(images_.audit(*response, release, TRY(model_of(current))));
   if (!found.empty()) return Error(ErrorCode::refused, findings::to_line(found.front()));
 
   record.releases[release.version] = staged;
@@ -595,7 +628,7 @@ std::string ContainerExecutor::digest(const std::string& version) {
 Result<base::CommandResult> ContainerExecutor::run(const base::Command& command) {
   if (command.argv.empty() || !command.argv.front().starts_with("sha256:"))
     return host_->run(command);
-  return images_.run(command, TRY(container()));
+  return run_with_files(command, {});
 }
 
 Result<Identities> ContainerExecutor::identify(const base::ProcessId& running, const Store& store) {
@@ -638,7 +671,23 @@ bool ContainerExecutor::is_host_file(const plan::fs::path& file) const {
 
 Result<std::string> ContainerExecutor::read_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->read_file(file);
-  return TRY(files()).read(file);
+  const auto current = TRY(container());
+  // The checks are about the next start. Asking Compose is slow, so this first rules out the rest.
+  if (compose_of(current) && !is_mounted(current, file) &&
+      (!has_ever_started(current) || TRY(fetch_changed_paths(*engine_, current)).contains(file))) {
+    if (auto pending = TRY(pending_files(current)); pending.contains(file)) return pending[file];
+  }
+  return ContainerFiles(*engine_, *host_, current).read(file);
+}
+
+Result<bool> ContainerExecutor::sync_files(const std::vector<std::string>& files) {
+  const auto current = TRY(container());
+  const auto is_in_mount = [&](const std::string& file) { return is_mounted(current, file); };
+  if (std::ranges::all_of(files, is_in_mount)) return true;
+  for (const auto& [file, text] : TRY(pending_files(current))) {
+    if (std::ranges::contains(files, file.string())) return inline_file_error(node_, file);
+  }
+  return true;
 }
 
 plan::fs::path ContainerExecutor::path_on_host(const plan::fs::path& file) {
@@ -650,7 +699,10 @@ plan::fs::path ContainerExecutor::path_on_host(const plan::fs::path& file) {
 
 Result<base::WallTime> ContainerExecutor::change_time(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->change_time(file);
-  return TRY(files()).change_time(file);
+  const auto current = TRY(container());
+  const auto time = TRY(ContainerFiles(*engine_, *host_, current).change_time(file));
+  if (is_mounted(current, file) || !TRY(pending_files(current)).contains(file)) return time;
+  return Error(ErrorCode::io, file.string() + ": its content has changed in the Compose file");
 }
 
 Result<void> ContainerExecutor::write_file(const plan::fs::path& file,
@@ -667,11 +719,28 @@ Result<void> ContainerExecutor::remove_file(const plan::fs::path& file) {
 
 Result<base::CommandResult> ContainerExecutor::run_with_files(const base::Command& command,
                                                               const Files& files) {
-  return images_.run(command, TRY(container()), files);
+  const auto current = TRY(container());
+  const auto details = TRY(fetch_podman_details(*engine_, node_.executor, current));
+  auto added = TRY(find_added_files(*engine_, current, node_.config));
+  for (const auto& file : details.secret_files) {
+    auto secret = fetch_container_file(*engine_, current, file);
+    if (secret) added.push_back(*std::move(secret));  // a stopped container may not show it
+  }
+  auto next = added.empty() && has_ever_started(current) ? Files() : TRY(pending_files(current));
+  std::erase_if(next, [&](const auto& entry) { return is_mounted(current, entry.first); });
+  next.insert(files.begin(), files.end());
+  std::erase_if(added, [&](const base::TarFile& file) { return next.contains(file.name); });
+  for (const auto& [file, text] : next)
+    added.push_back({file.string(), text});
+  return images_.run(command, TRY(with_podman_details(*engine_, current, details)), added);
 }
 
 Result<void> ContainerExecutor::change_files(FileOperation operation, const FileChange& change) {
   const auto current = TRY(container());
+  for (const auto& [file, text] : change.files) {
+    auto project = is_mounted(current, file) ? std::nullopt : TRY(compose_project());
+    if (project && project->supplies(file)) return inline_file_error(node_, file);
+  }
   ContainerFiles mounts(*engine_, *host_, current);
   const auto on_host = TRY(mounts.on_host(change.files, node_, change.id));
   auto named = change;

@@ -26,6 +26,9 @@
 // container's image is fixed too, so activate() does not affect `docker start` or the restart
 // policy.
 //
+// A new container also gets the files that were added to the old one (added_files.h). If its owner
+// would start it without them, restart() refuses before it stops the server (container_start.h).
+//
 // Paths under the node's directory refer to the container's host, which is accessed through `host`.
 // All other paths refer to the container and are read-only. If argv[0] is an image, run() uses a
 // short-lived container (container_images.h).
@@ -45,6 +48,7 @@ class ContainerExecutor final : public Executor {
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<findings::Findings> audit_release(const plan::Release& release) override;
   std::vector<std::string> describe_change(const plan::Release& release) override;
+  base::Result<bool> sync_files(const std::vector<std::string>& files) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
   base::Result<void> activate(const std::string& version) override;
@@ -91,6 +95,15 @@ class ContainerExecutor final : public Executor {
 
   // Returns the container's Compose project, or nullopt if Compose does not manage it.
   base::Result<std::optional<ComposeProject>> compose_project();
+
+  // Returns the inline files that Compose will replace when it next starts the container.
+  base::Result<Files> pending_files(const Container& current);
+
+  // Returns the container as a model for another one. See with_podman_details().
+  base::Result<Container> model_of(const Container& container);
+
+  base::Result<findings::Findings> audit_next_start(const Container& current,
+                                                    const RestartState& state);
 
   base::Result<void> select_image(const Activation& activation);
   base::Result<void> rename(const Container& container, const std::string& name);

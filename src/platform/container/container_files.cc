@@ -2,8 +2,8 @@
 #include "platform/container/container_files.h"
 
 #include "base/files.h"
-#include "base/tar.h"
 #include "base/text.h"
+#include "platform/container/added_files.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,24 +19,6 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
-
-std::string archive_path(const Container& container, const plan::fs::path& file) {
-  return "/containers/" + container.id + "/archive?path=" + base::url_encode(file.string());
-}
-
-Result<base::TarFile> read_archived_file(Engine& engine,
-                                         const Container& container,
-                                         plan::fs::path file) {
-  for (int links = 0; links <= kMaxLinks; ++links) {
-    const auto archive = TRY(engine.request({.path = archive_path(container, file)}));
-    auto found = base::read_tar(archive);
-    if (!found) return std::move(found).error().in(file.string());
-    found->name = file.string();
-    if (found->link.empty()) return found;
-    file = (file.parent_path() / found->link).lexically_normal();
-  }
-  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
-}
 
 struct MountedFile {
   plan::fs::path path = {};  // on the host; empty unless the file is in a bind mount or volume
@@ -80,13 +62,33 @@ bool is_mount_point(const Container& container, const std::string& path) {
   });
 }
 
+// Compose dates the files that it copies into a container just before it starts that.
+bool was_copied_by_compose(const Container& container, const base::TarFile& file) {
+  constexpr std::chrono::seconds kLongestStart(5);
+  const auto started = base::parse_time(container.started_text);
+  if (!started || !compose_of(container)) return false;
+  const auto age = *started - base::WallTime(std::chrono::seconds(file.modified));
+  return age > std::chrono::seconds(-1) && age < kLongestStart;  // an archive rounds to seconds
+}
+
 }  // namespace
+
+Result<base::TarFile> read_container_file(Engine& engine,
+                                          const Container& container,
+                                          plan::fs::path file) {
+  for (int links = 0; links <= kMaxLinks; ++links) {
+    auto found = TRY(fetch_container_file(engine, container, file));
+    if (found.link.empty()) return found;
+    file = (file.parent_path() / found.link).lexically_normal();
+  }
+  return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
+}
 
 ContainerFiles::ContainerFiles(Engine& engine, Executor& host, Container container)
     : engine_(engine), host_(host), container_(std::move(container)) {}
 
 Result<std::string> ContainerFiles::read(const plan::fs::path& file) {
-  auto found = read_archived_file(engine_, container_, file);
+  auto found = read_container_file(engine_, container_, file);
   if (!found) return std::move(found).error().in(container_.name);
   return std::move(found->text);
 }
@@ -135,7 +137,7 @@ std::vector<std::string> ContainerFiles::named_on_host(const FileChange& change,
 }
 
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
-  const auto found = TRY(read_archived_file(engine_, container_, file));
+  const auto found = TRY(read_container_file(engine_, container_, file));
   // The engine only reports the mtime, which can be preserved when a file is replaced.
   const Error unknown(ErrorCode::io,
                       file.string() + ": cannot determine when the file last changed");
@@ -155,12 +157,11 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
     return shows_file(mounts->output, path, mounted.string()) ? *time : base::WallTime::max();
   }
 
-  const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));
-  for (const auto& change : changes.items()) {
-    if (change["Path"].text() == file.string() || change["Path"].text() == found.name)
-      return unknown;
-  }
-  return base::WallTime();  // unchanged from the image
+  const auto changed = TRY(fetch_changed_paths(engine_, container_));
+  if ((changed.contains(file) || changed.contains(found.name)) &&
+      !was_copied_by_compose(container_, found))
+    return unknown;
+  return base::WallTime();  // unchanged since the start
 }
 
 }  // namespace platform

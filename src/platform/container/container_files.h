@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/tar.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 #include "platform/executor.h"
@@ -9,6 +10,11 @@
 #include <string>
 
 namespace platform {
+
+// Reads a file through the archive API, following symlinks. The result is named after their target.
+base::Result<base::TarFile> read_container_file(Engine& engine,
+                                                const Container& container,
+                                                plan::fs::path file);
 
 // Reads files from a running or stopped container. Uses the container runtime's archive API where
 // possible, and otherwise reads mounted files directly from `host`. The methods behave like their

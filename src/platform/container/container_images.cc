@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/container_images.h"
 
-#include "base/tar.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "platform/audit.h"
@@ -167,22 +166,13 @@ Result<void> ContainerImages::with_trial(
 
 Result<base::CommandResult> ContainerImages::run(const base::Command& command,
                                                  const Container& model,
-                                                 const Files& files) {
+                                                 const AddedFiles& files) {
   const auto image = TRY(inspect(command.argv.front()));
   const std::vector<std::string> args(std::next(command.argv.begin()), command.argv.end());
   base::CommandResult result;
   const auto run_trial = [&](const std::string& name) -> Result<void> {
     const auto path = container_path(name);
-    std::string archive;
-    for (const auto& [file, text] : files)
-      archive += base::tar_entry(file.relative_path().string(), text);
-    if (!files.empty()) {
-      TRY(engine_.request({.method = "PUT",
-                           .path = path + "/archive?path=/",
-                           .body = archive + base::end_of_tar(),
-                           .type = "application/x-tar"}));
-    }
-
+    TRY(put_container_files(engine_, name, files));
     TRY(engine_.post(path + "/start"));
     const auto ended = TRY(
         engine_.request({.method = "POST", .path = path + "/wait", .timeout = command.timeout}));

@@ -3,7 +3,7 @@
 
 #include "base/process.h"
 #include "findings/finding.h"
-#include "platform/config_files.h"
+#include "platform/container/added_files.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 
@@ -40,10 +40,10 @@ class ContainerImages {
 
   // Runs the image named by argv[0] in a short-lived container with no network. The container has
   // the same security restrictions and mounts as the existing container `model`, but the mounts are
-  // read-only.
+  // read-only. `files` are copied into it.
   base::Result<base::CommandResult> run(const base::Command& command,
                                         const Container& model,
-                                        const Files& files = {});
+                                        const AddedFiles& files = {});
 
   // Creates a container from `spec`, calls `use` with its name, and then removes the container.
   base::Result<void> with_trial(const base::Json& spec,

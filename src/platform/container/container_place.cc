@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/surroundings.h"
+#include "platform/container/compose_start.h"
 #include "platform/container/container_names.h"
 #include "platform/container/engine.h"
 #include "platform/host/host_place.h"
@@ -25,8 +26,11 @@ std::set<std::string> find_compose_variables(const plan::ExecutorSpec& spec) {
   const auto container = inspect_member(*make_engine(spec), spec.container);
   const auto service = container && *container ? compose_of(**container) : std::nullopt;
   std::set<std::string> names;
-  for (const auto& file : service ? service->files : std::vector<plan::fs::path>())
-    names.merge(base::variables_named_in(base::read_or_empty(file)));
+  for (const auto& file : service ? service->files : std::vector<plan::fs::path>()) {
+    const auto text = base::read_or_empty(file);
+    names.merge(base::variables_named_in(text));
+    names.merge(inline_variables_in(text));
+  }
   return names;
 }
 

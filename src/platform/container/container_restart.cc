@@ -45,8 +45,8 @@ std::optional<Activation> parse_activation(const std::string& note) {
   return activation;
 }
 
-// Returns the variable assignments for restart.sh. They are not exported, because Compose would
-// interpolate them into its files.
+// Returns the variables and the function `start_service` for restart.sh. The variables are not
+// exported, because Compose would interpolate them into its files.
 std::string script_variables(const plan::ExecutorSpec& spec, const RestartJob& job) {
   const auto old = job.old.value_or(Container());
   const auto timeout = job.stop ? job.stop->stop_timeout : base::nanoseconds();
@@ -60,6 +60,7 @@ std::string script_variables(const plan::ExecutorSpec& spec, const RestartJob& j
       {"unit", spec.service},
       {"old", old.id},
       {"old_pid", std::to_string(old.pid)},
+      {"has_run", has_ever_started(old) ? "yes" : ""},
       {"policy", policy["Name"].text() + (retries > 0 ? fmt::format(":{}", retries) : "")},
       {"signal", job.stop ? shell_signal_name(job.stop->signal) : ""},
       {"stop_signal", spec.type == "podman" && has_restart_policy(old) ? stop_signal_of(old) : ""},
@@ -69,7 +70,10 @@ std::string script_variables(const plan::ExecutorSpec& spec, const RestartJob& j
   std::string text;
   for (const auto& [name, value] : variables)
     text += name + "=" + base::shell_word(value) + "\n";
-  return text;
+  const auto start = job.start_command.empty()
+                         ? R"(start "$name")"
+                         : "compose " + base::shell_line(job.start_command) + " >&2";
+  return text + "start_service() { " + start + "; }\n";
 }
 
 }  // namespace

@@ -35,8 +35,10 @@ struct RestartJob {
   std::optional<RestartSpec> stop = {};   // unset if there is no server to stop
   std::string next = {};                  // ID of the replacement container
   std::vector<std::string> command = {};  // see ComposeHost::compose_command()
-  bool needs_this_machine = false;        // `command` needs files on natsctl's own host
-  bool needs_root = false;                // `command` or the unit needs sudo
+  // The same for starting the container. Empty if the engine can do that without Compose.
+  std::vector<std::string> start_command = {};
+  bool needs_this_machine = false;  // Compose needs files on natsctl's own host
+  bool needs_root = false;          // Compose or the unit needs sudo
 };
 
 // Restarts a container using a detached script (restart.sh) that calls docker or podman. The

@@ -6,9 +6,11 @@
 #include "platform/config_test_arguments.h"
 #include "platform/container/compose_file.h"
 #include "platform/container/compose_host.h"
+#include "platform/container/compose_project.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_signal.h"
 #include "platform/container/container_spec.h"
+#include "platform/container/container_start.h"
 #include "platform/container/engine.h"
 #include "platform/container/mac_addresses.h"
 #include "platform/platform.h"
@@ -72,8 +74,9 @@ class ContainerRunbook final : public Runbook {
     mac_addresses_ = TRY(fetch_mac_addresses(*client, spec(), model_));
     if (const auto next = client->image(release().image)) next_image_ = *next;
     const auto service = compose_of(model_);
-    if (service && !service->files.empty()) read_compose_project(*service);
-    return {};
+    if (service && !service->files.empty() && !is_from_podman_compose(model_))
+      read_compose_project(*service);
+    return read_start(*client);
   }
 
   Lines stage() const override {
@@ -89,14 +92,27 @@ class ContainerRunbook final : public Runbook {
   }
 
   std::string test_config() const override {
-    return ignoring_warnings(on_host(fmt::format(
-        "{0} container inspect --format '{{{{range .Config.Env}}}}{{{{println .}}}}{{{{end}}}}' "
-        "{1} |\n"
-        "  {0} run --rm --network none --env-file /dev/stdin --volumes-from {1}:ro {2} {3}",
+    const auto environment = fmt::format(
+        "{} container inspect --format '{{{{range .Config.Env}}}}{{{{println .}}}}{{{{end}}}}' {}",
         engine(),
-        name(),
-        shell_word(release().image),
-        base::shell_line(config_test_arguments(node())))));
+        name());
+    const auto settings =
+        fmt::format("--network none --env-file /dev/stdin --volumes-from {}:ro {}{} {}",
+                    name(),
+                    podman_options(),
+                    shell_word(release().image),
+                    base::shell_line(config_test_arguments(node())));
+    if (added_.empty()) {
+      return ignoring_warnings(
+          on_host(fmt::format("{} |\n  {} run --rm {}", environment, engine(), settings)));
+    }
+    return ignoring_warnings(
+        on_host(fmt::format("{{ trial=$({0} |\n  {1} create --rm {2}) &&\n  {3} &&\n  {1} start -a "
+                            "\"$trial\"; }}",
+                            environment,
+                            engine(),
+                            settings,
+                            copy_added_files(R"("$trial")"))));
   }
 
   Lines activate() const override { return select(release().image); }
@@ -173,6 +189,55 @@ class ContainerRunbook final : public Runbook {
                        shell_word("unix://" + spec().socket.string()));
   }
 
+  // Fails if the commands would start the server without some of its settings or files.
+  base::Result<void> read_start(Engine& client) {
+    const bool changes_image = !is_same_image(release().image, model_.image_name);
+    const auto facts = TRY(fetch_start_facts(client, node(), model_));
+    TRY(start_refusal(audit_start(facts, node(), changes_image ? release().image : "")));
+    details_ = facts.details;
+    added_ = TRY(find_added_files(client, model_, node().config));
+    std::erase_if(added_, [&](const base::TarFile& file) {
+      return std::ranges::contains(details_.secret_files, plan::fs::path(file.name));
+    });
+    if (!compose_ || has_unit() || added_.empty()) return {};
+    auto project = TRY(open_compose_project(client, node(), model_));
+    auto kept = project.check_inline_files();
+    if (kept && (changes_image || project.has_pending_changes()))
+      kept = project.check_added_files();
+    if (!kept) return std::move(kept).error().in("Compose cannot recreate the container");
+    return {};
+  }
+
+  std::string podman_options() const {
+    std::vector<std::string> words;
+    if (!details_.user_namespace.empty()) words.push_back("--userns=" + details_.user_namespace);
+    for (const auto& option : details_.secret_options)
+      words.push_back("--secret=" + option);
+    return words.empty() ? "" : base::shell_line(words) + " ";
+  }
+
+  // Returns a command that copies the added files into `container`, which is a shell word. `cp`
+  // creates no directories, except for those of an archive's entries.
+  std::string copy_added_files(const std::string& container) const {
+    Lines steps = {"files=$(mktemp -d)", R"(trap 'rm -rf "$files"' EXIT)"};
+    for (const auto& file : added_) {
+      const auto path = plan::fs::path(file.name).relative_path();
+      steps.push_back(
+          fmt::format("mkdir -p \"$files\"/{0} && {1} cp {2} - | tar -xpC \"$files\"/{0} &&\n"
+                      "    tar -cC \"$files\" --numeric-owner --owner={3} --group={4} -- {5} | {1} "
+                      "cp {6}- {7}:/",
+                      shell_word("./" + path.parent_path().string()),
+                      engine(),
+                      shell_word(spec().container + ":" + file.name),
+                      file.user,
+                      file.group,
+                      shell_word(path.string()),
+                      spec().type == "podman" ? "--archive=false " : "",
+                      container));
+    }
+    return "(" + base::join(steps, " &&\n    ") + ")";
+  }
+
   void read_compose_project(const ComposeService& service) {
     ComposeHost host(spec(), service);
     const auto program =
@@ -200,7 +265,12 @@ class ContainerRunbook final : public Runbook {
   // Makes the next start run the image.
   Lines select(const std::string& image) const {
     if (has_unit()) return {change_unit(image)};
-    return compose_ ? change_compose_file(*compose_, image) : create_copy(image);
+    if (compose_) return change_compose_file(*compose_, image);
+    if (!details_.secrets.empty()) return {};  // only a restart, which keeps the container
+    auto lines = create_copy(image);
+    if (is_from_podman_compose(model_))
+      lines.emplace_back("# Also set this image in the project's Compose file.");
+    return lines;
   }
 
   // Several services can share one image setting, so the edit may already have been applied.
@@ -249,7 +319,8 @@ class ContainerRunbook final : public Runbook {
         .image = image, .image_id = {}, .defaults = known.is_null() ? unknown : known["Config"]};
     if (spec().type == "podman") options.addresses = addresses_by_network(model_);
     options.mac_addresses = mac_addresses_;
-    const auto copy = copy_container_spec(model_, model_image_, options);
+    const auto copy =
+        copy_container_spec(with_user_namespace(model_, details_), model_image_, options);
 
     auto present = model_.response["Config"];
     present.set("HostConfig", model_.response["HostConfig"]);
@@ -263,6 +334,7 @@ class ContainerRunbook final : public Runbook {
                     call_api("-f", container_path(spec().container) + "/json"),
                     shell_word(base::join(edits, "\n  | ")),
                     call_api("-d @-", "/containers/create?name=" + base::url_encode(next)))};
+    if (!added_.empty()) lines.push_back(on_host(copy_added_files(shell_word(next))));
     for (const auto& [network, endpoint] : copy.networks) {
       const auto body = Json::object({{"Container", next}, {"EndpointConfig", endpoint}});
       lines.push_back(call_api("-f -d " + shell_word(body.dump()),
@@ -320,6 +392,8 @@ class ContainerRunbook final : public Runbook {
   Json model_image_;
   Json next_image_;  // null if the engine does not have it yet
   std::map<std::string, std::string> mac_addresses_;
+  PodmanDetails details_;
+  AddedFiles added_;  // without Podman's secrets
   std::optional<Compose> compose_;
 };
 

@@ -63,15 +63,23 @@ void normalize_limits(Json& host) {
   host.set("Ulimits", limits);
 }
 
-// Adds anonymous volumes, which are missing in Binds, so that the copy keeps their data.
+// Names the anonymous volumes, so that the copy keeps their data. They are missing in Binds, and have
+// no source in Mounts.
 void keep_volumes(Json& host, const Json& mounts) {
   std::set<std::string> known;
   for (const auto& bind : host["Binds"].texts()) {
     const auto from = bind.find(':');
     known.insert(bind.substr(from + 1, bind.find(':', from + 1) - from - 1));
   }
-  for (const auto& mount : host["Mounts"].items())
-    known.insert(mount["Target"].text());
+  auto requested = host["Mounts"].items();
+  for (auto& request : requested) {
+    known.insert(request["Target"].text());
+    if (request["Type"].text() != "volume" || !request["Source"].text().empty()) continue;
+    for (const auto& mount : mounts.items()) {
+      if (mount["Destination"] == request["Target"]) request.set("Source", mount["Name"]);
+    }
+  }
+  if (!requested.empty()) host.set("Mounts", requested);
 
   auto binds = Json::array();
   for (const auto& bind : host["Binds"].items())

@@ -1,9 +1,10 @@
 # shellcheck shell=sh
 # Stops a container's server and starts its replacement. Runs in its own session, independently of natsctl (I27).
-# container_restart.cc sets the variables. It runs within the host script, whose functions it uses. The arguments are those of `compose`,
-# if that recreates the container. The script prints "taken" when the server has its signal, and is silent from then on.
+# container_restart.cc sets the variables, and defines `start_service`, which starts the container through Compose if that adds files or
+# runs hooks. It runs within the host script, whose functions it uses. The arguments are those of `compose`, if that recreates the
+# container. The script prints "taken" when the server has its signal, and is silent from then on.
 : "${program:?}" "${address:?}" "${name:?}" "${old?}" "${old_pid?}" "${signal?}" "${stop_signal?}" "${seconds:?}" "${next?}" "${policy?}"
-: "${unit?}" "${spawned?}"
+: "${unit?}" "${has_run?}" "${spawned?}"
 trap '' HUP PIPE
 if [ "$program" = podman ]; then address=--url=$address; else address=--host=$address; fi
 
@@ -56,10 +57,19 @@ swap() {
   return 1
 }
 
+# Without Compose, only the old container has its files. A new one would run with the default config of its image.
+start_old() { [ -n "$has_run" ] && start "$old"; }
+
+start_or_fall_back() {
+  start_service && return
+  start_old 2>/dev/null
+  return 1
+}
+
 # A Compose that fails may have removed the old container, and not have renamed the new one.
 recreate() {
-  compose "$@" >&2 && { start "$name"; return; }
-  { engine rename "$(printf %.12s "$old")_$name" "$name"; start "$name"; } 2>/dev/null
+  compose "$@" >&2 && { start_or_fall_back; return; }
+  { start_old || { engine rename "$(printf %.12s "$old")_$name" "$name"; start_service; }; } 2>/dev/null
   return 1
 }
 
@@ -95,7 +105,7 @@ start_next() {
   elif [ $# -gt 0 ]; then
     recreate "$@"
   else
-    start "$name"
+    start_or_fall_back
   fi
 }
 

@@ -6,6 +6,7 @@
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
+#include "tests/support/findings.h"
 #include "tests/system/containers/engine_lab.h"
 #include "tests/system/containers/natsctl.h"
 #include "tests/system/lab/lab.h"
@@ -231,6 +232,36 @@ done)",
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     for (const std::string name : {"a", "b"})
       CHECK(cluster.image_now(name).find(image_of(old_server())) != std::string::npos);
+  }
+
+  TEST_CASE("a container is restarted through a unit only if that has started it") {
+    PodmanUnits cluster;
+    // a has the label of a unit that does not exist. b has no label, but a unit that starts it.
+    cluster.hosts.on(
+        "h1",
+        fmt::format(R"(set -e; systemctl disable --now a b; cd /etc/systemd/system; rm a.service
+podman run -d --name a -l PODMAN_SYSTEMD_UNIT=a.service --network host -v /etc/a.conf:/etc/nats.conf:ro {0} -c /etc/nats.conf
+podman create --name b --network host -v /etc/b.conf:/etc/nats.conf:ro {0} -c /etc/nats.conf
+podman generate systemd --name b >b.service; systemctl daemon-reload; systemctl start b)",
+                    image_of(old_server())));
+    const auto run = [&](std::vector<std::string> words) {
+      words.insert(words.end(),
+                   {"--ssh",
+                    "root@h1",
+                    "--ssh-config",
+                    (cluster.hosts.dir() / "ssh_config").string(),
+                    "--podman",
+                    "--container",
+                    "a,b"});
+      return cluster.natsctl.run(words);
+    };
+    support::eventually("the cluster is healthy", [&] { return run({"status"}).exit_code == 0; });
+    const auto refused = run({"upgrade", "--to", new_server().version, "--yes"});
+    CHECK_MESSAGE(support::finds(refused.text, "container-start", "b"), refused.text);
+    CHECK_FALSE(support::finds(refused.text, "container-start", "a"));
+    const auto restarted = run({"restart", "--yes"});
+    REQUIRE_MESSAGE(restarted.exit_code == 0, restarted.text);
+    CHECK(cluster.hosts.on("h1", "systemctl is-active b") == "active\n");
   }
 
   TEST_CASE("the unit of a Podman container distinguishes a crash from a restart") {

@@ -53,6 +53,32 @@ TEST_SUITE("base: archives of one file") {
     }
   }
 
+  TEST_CASE(
+      "a written entry keeps its path, link, owner and mode, also beyond the limits of ustar") {
+    const support::TempDir dir;
+    const auto path = std::string(120, 'd') + "/key.pem";
+    const auto entry = base::tar_entry({.name = path,
+                                        .text = "key",
+                                        .mode = 0400,
+                                        .user = 3'000'000,
+                                        .group = 7,
+                                        .modified = 86400});
+    const auto link = base::tar_entry({.name = "link", .text = "", .link = path});
+    const auto listing =
+        tar({"--numeric-owner", "-tvf", dir.file("t", entry + link + base::end_of_tar()).string()});
+    CHECK(listing.starts_with("-r-------- 3000000/7 "));
+    CHECK(listing.contains(" " + path + "\n"));
+    CHECK(listing.ends_with(" link -> " + path + "\n"));
+
+    const auto back = base::read_tar(entry);
+    REQUIRE(back);
+    CHECK(back->text == "key");
+    CHECK(back->mode == 0400);
+    CHECK(back->user == 3'000'000);
+    CHECK(back->modified == 86400);
+    CHECK(base::read_tar(link)->link == path);
+  }
+
   TEST_CASE("a directory, a truncated archive and other data are rejected") {
     const support::TempDir dir;
     std::filesystem::create_directory(dir / "sub");

@@ -5,6 +5,7 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "platform/container/compose_start.h"
 #include "platform/container/container_names.h"
 #include "platform/host/script_call.h"
 #include "tests/project_paths.h"
@@ -27,7 +28,8 @@ cd "$(dirname "$0")"
 case "$*" in
   *version) exit $(cat status) ;;
   *--hash*) cat hash ;;
-  *' config '*) sed "s|IN_FILE|$(grep -o 'nats:[0-9.]*[0-9]' compose.yaml)|" config.json ;;
+  *' -f - '*' config '*) cat resolved.json ;;
+  *' config '*) cat warnings >&2; sed "s|IN_FILE|$(grep -o 'nats:[0-9.]*[0-9]' compose.yaml)|" config.json ;;
   *--dry-run*) cat dry-run >&2 ;;
   *) echo "$* $(cat)" >>calls ;;
 esac
@@ -48,6 +50,7 @@ class FakeProject {
     dir.file("hash", "a 5f0c\n");
     dir.file("dry-run", " DRY-RUN MODE -  Container shop-a  Running\n");
     dir.file("calls", "");
+    dir.file("warnings", "");
     dir.file("compose.yaml", shared_image_file("nats:2.9.10"));
     configure("restart", "always");
     container = platform::read_container(*Json::parse(*base::read_file(
@@ -67,9 +70,24 @@ class FakeProject {
   void configure(const std::string& key, const Json& value) {
     service_.set(key, value);
     dir.file("config.json",
-             fmt::format(R"({{"services":{{"a":{}}},"networks":{{"default":{{"name":"{}"}}}}}})",
+             fmt::format(R"({{"services":{{"a":{}}},{},"networks":{{"default":{{"name":"{}"}}}}}})",
                          service_.dump(),
+                         R"("configs":{"nats":{"content":"token: $$TOKEN"}},)"
+                         R"("secrets":{"key":{"environment":"KEY"}})",
                          "shop_default"));
+  }
+
+  // Gives the service an inline config and a secret from a variable, which the container has too.
+  void use_inline_files() {
+    configure("configs", *Json::parse(R"([{"source":"nats","target":"/etc/nats/nats.conf"}])"));
+    configure("secrets", *Json::parse(R"([{"source":"key"}])"));
+    resolve_key("k$$y");
+    added = {{"/etc/nats/nats.conf", "token: $TOKEN"}, {"/run/secrets/key", "k$y"}};
+  }
+
+  void resolve_key(const std::string& value) const {
+    dir.file("resolved.json",
+             R"({"services":{"a":{"labels":{"natsctl.KEY":")" + value + R"("}}}})");
   }
 
   void add_container(const std::string& service, const char* number, const std::string& image) {
@@ -80,7 +98,15 @@ class FakeProject {
   }
 
   platform::ComposeProject open() const {
-    return {{.name = "a", .executor = {.type = "docker"}}, container, containers};
+    const auto read = [this](const plan::fs::path& file) -> base::Result<std::string> {
+      const auto found = std::ranges::find(added, file.string(), &base::TarFile::name);
+      if (found == added.end()) return base::Error(base::ErrorCode::not_found, "no such file");
+      return found->text;
+    };
+    return {{.name = "a", .executor = {.type = "docker"}},
+            container,
+            containers,
+            {read, [this] { return base::Result<platform::AddedFiles>(added); }}};
   }
 
   std::string text_of(const std::string& name) const { return *base::read_file(dir / name); }
@@ -88,6 +114,7 @@ class FakeProject {
   support::TempDir dir;
   platform::Container container;
   Json containers;
+  platform::AddedFiles added;
 
  private:
   std::string path_ = base::environment_variable("PATH");
@@ -162,6 +189,84 @@ TEST_SUITE("platform: Compose project") {
     CHECK(reports(project.open().audit(), "compose-pending", "(environment)"));
     project.dir.file("hash", "a 5f0c\n");
     CHECK(project.open().audit().empty());
+  }
+
+  TEST_CASE("Compose starts a new container only if it has files to copy or hooks to run") {
+    FakeProject project;
+    CHECK(project.open().plan_recreation("nats:2.9.10")->start_command.empty());
+    project.use_inline_files();
+    CHECK(project.open().audit().empty());
+    CHECK(project.open().audit_image("nats:2.10.27").empty());
+    CHECK(std::ranges::contains(project.open().plan_recreation("nats:2.9.10")->start_command,
+                                "--no-recreate"));
+    CHECK(project.open().plan_start()->start_command.empty());
+    SUBCASE("the same container, if it has never run") {
+      project.container.started_text = "0001-01-01T00:00:00Z";
+    }
+    SUBCASE("the same container, if it has hooks") {
+      project.configure("post_start", *Json::parse(R"([{"command":["register"]}])"));
+    }
+    CHECK_FALSE(project.open().plan_start()->start_command.empty());
+    project.add_container("a", "2", "nats:2.9.10");
+    CHECK_FALSE(project.open().plan_start());
+    CHECK(reports(project.open().audit(), "container-start", "several replicas"));
+  }
+
+  TEST_CASE("an inline file with another content is a pending change") {
+    FakeProject project;
+    project.use_inline_files();
+    CHECK(project.open().find_pending_files().empty());
+    project.resolve_key("rotated");
+    CHECK(reports(project.open().audit(), "compose-pending", "/run/secrets/key"));
+    CHECK(project.open().find_pending_files() == platform::Files{{"/run/secrets/key", "rotated"}});
+  }
+
+  TEST_CASE("Compose is not used if an inline file needs a variable that is not set") {
+    FakeProject project;
+    project.use_inline_files();
+    project.dir.file("warnings", R"(level=warning msg="The \"KEY\" variable is not set.")");
+    CHECK(project.open().audit().empty());
+    SUBCASE("as its content") {
+      project.resolve_key("natsctl-unset");
+    }
+    SUBCASE("within its content") {
+      project.added.front().text = "token: secret";
+    }
+    CHECK(reports(project.open().audit(), "compose-unavailable", "the variable KEY"));
+    CHECK_FALSE(project.open().plan_recreation("nats:2.9.10"));
+    CHECK(project.open().find_pending_files().empty());
+  }
+
+  TEST_CASE("Compose does not recreate a container with copied files until it mounts them") {
+    FakeProject project;
+    project.added = {{"/tls/key.pem", "key"}};
+    CHECK(project.open().audit().empty());  // a restart keeps the container
+    CHECK(
+        reports(project.open().audit_image("nats:2.10.27"), "compose-unavailable", "/tls/key.pem"));
+    CHECK_FALSE(project.open().plan_recreation("nats:2.9.10"));
+    project.container.labels[platform::kSourceLabel] = "5f0c";
+    CHECK(project.open().manual_follow_ups({}).at(0).contains("/tls/key.pem"));
+    project.configure("volumes", *Json::parse(R"([{"type":"bind","target":"/tls"}])"));
+    CHECK(project.open().audit_image("nats:2.10.27").empty());
+    CHECK(project.open().plan_recreation("nats:2.9.10"));
+  }
+
+  TEST_CASE("a container of podman-compose is restarted as it is, and copied for an upgrade") {
+    FakeProject project;
+    project.container.labels["io.podman.compose.project"] = "shop";
+    CHECK(project.open().audit().empty());
+    CHECK_FALSE(project.open().has_pending_changes());
+    CHECK(project.open().plan_start()->start_command.empty());
+    CHECK(reports(
+        project.open().audit_image("nats:2.10.27"), "compose-unavailable", "podman-compose"));
+  }
+
+  TEST_CASE("the variables of Compose's secrets are found, but not a service's environment") {
+    CHECK(platform::inline_variables_in("secrets:\n  a:\n    environment: A  # of the shop\n"
+                                        "  b: { environment: 'B' }\n"
+                                        "services:\n  n:\n    environment:\n      C: d\n"
+                                        "  m: { environment: { E: f } }\n") ==
+          std::set<std::string>{"A", "B"});
   }
 
   TEST_CASE("a restart policy or a network that the files lack would be lost") {

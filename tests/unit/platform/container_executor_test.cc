@@ -5,10 +5,12 @@
 #include "base/text.h"
 #include "platform/container/container_names.h"
 #include "platform/container/mac_addresses.h"
+#include "platform/container/podman_details.h"
 #include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 
 #include <map>
+#include <set>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -56,6 +58,7 @@ struct ContainerFixture {
   FakeEngine* engine = new FakeEngine;
   plan::Node node;
   std::unique_ptr<platform::ContainerExecutor> executor;
+  std::string path = "/containers/" + (*Json::parse(recorded("container")))["Id"].text();
   plan::Release release{.version = "2.9.10", .binary = {}, .sha256 = {}};
 
   ContainerFixture() {
@@ -70,6 +73,7 @@ struct ContainerFixture {
         {"GET /containers/shop-a/json", recorded("container")},
         {"GET /containers/json", std::string("[]")},
         {"GET /volumes", std::string("{}")},
+        {"GET " + path + "/changes", std::string("null")},
         {"GET /images/nats:2.9.10/json", recorded("image")},
         {"POST /containers/create", std::string(R"({"Id":"trial"})")},
         {"POST /containers/shop-a.natsctl-trial", std::string(R"({"StatusCode":0})")},
@@ -91,6 +95,29 @@ struct ContainerFixture {
     respond("GET /volumes", Json::object({{"Volumes", Json(Json::Array{volume})}}).dump());
   }
 
+  // Puts files into the container's writable layer.
+  void add(const platform::AddedFiles& files) {
+    Json changes;
+    for (const auto& file : files) {
+      respond("GET " + path + "/archive?path=" + base::url_encode(file.name),
+              base::tar_entry(file));
+      for (plan::fs::path at = file.name; at.has_relative_path(); at = at.parent_path())
+        changes.push(Json::object({{"Path", at.string()}, {"Kind", 1}}));
+    }
+    respond("GET " + path + "/changes", changes.dump());
+  }
+
+  std::set<std::string> added_names(const std::vector<std::string>& command) {
+    auto container = platform::read_container(*Json::parse(recorded("container")));
+    container.command = command;
+    const auto found = platform::find_added_files(*engine, container, {});
+    REQUIRE(found);
+    std::set<std::string> names;
+    for (const auto& file : *found)
+      names.insert(file.name);
+    return names;
+  }
+
   base::Error refusal() {
     const auto staged = executor->stage(release);
     REQUIRE_FALSE(staged);
@@ -108,6 +135,62 @@ bool has(const base::Error& error, const std::string& part) {
 }
 
 }  // namespace
+
+TEST_SUITE("platform: files added to a container") {
+  using Names = std::set<std::string>;
+
+  TEST_CASE("added files count if the server reads them, and not if it writes them") {
+    ContainerFixture fixture;
+    fixture.add({{"/conf/main.conf",
+                  "include auth.conf\nlog_file: /out/nats.log\ntls { key_file: /tls/key }"},
+                 {"/conf/auth.conf", "authorization { token: secret }"},
+                 {.name = "/tls/key", .text = "", .link = "../keys/2026"},
+                 {"/keys/2026", "key"},
+                 {"/ca.pem", "ca"},
+                 {"/out/nats.log", "a line"},
+                 {"/out/nats.pid", "1"},
+                 {"/tmp/main.conf", "a draft"},
+                 {"/bin/nats-server", "\177ELF"}});
+    const Names needed = {
+        "/conf/main.conf", "/conf/auth.conf", "/tls/key", "/keys/2026", "/ca.pem"};
+    const std::string line =
+        "/bin/nats-server -c /conf/main.conf --tlscacert=/ca.pem -P /out/nats.pid";
+    CHECK(fixture.added_names(base::split(line, ' ')) == needed);
+    CHECK(fixture.added_names({"sh", "-c", "exec " + line}) == needed);
+    CHECK(fixture.added_names({"/bin/nats-server"}).empty());
+  }
+
+  TEST_CASE("added files do not include a mount point") {
+    ContainerFixture fixture;
+    fixture.add({{"/etc/nats.conf", "port: 4222"}});
+    CHECK(fixture.added_names({"nats-server", "-c", "/etc/nats.conf"}).empty());
+  }
+
+  TEST_CASE("added files are copied into the container that tests the config") {
+    ContainerFixture fixture;
+    REQUIRE(fixture.executor->stage(fixture.release));
+    const base::Command test{{fixture.executor->binary_path("2.9.10")->string(), "-t"}};
+    REQUIRE(fixture.executor->run(test));
+    CHECK_FALSE(fixture.engine->was_requested("PUT"));
+    fixture.add({{"/run/secrets/token", "secret"}});
+    fixture.respond("PUT /containers/shop-a.natsctl-trial", std::string());
+    REQUIRE(fixture.executor->run(test));
+    CHECK(fixture.engine->was_requested("PUT /containers/shop-a.natsctl-trial"));
+  }
+
+  TEST_CASE("a variable that Podman masks gets the value of its secret") {
+    FakeEngine engine;
+    engine.answers.insert({"GET /v4.0.0/libpod/secrets/token/json?showsecret=true",
+                           std::string(R"({"SecretData":"s3cret"})")});
+    const auto container =
+        platform::read_container(*Json::parse(R"({"Config":{"Env":["A=1","token=*******"]}})"));
+    const auto model =
+        with_podman_details(engine, container, {.secret_variables = {{"TOKEN", "token"}}});
+    REQUIRE(model);
+    CHECK(environment_of(*model) ==
+          std::map<std::string, std::string>{{"A", "1"}, {"TOKEN", "s3cret"}});
+  }
+}
 
 TEST_SUITE("platform: images are staged") {
   TEST_CASE("a local image with the right platform and version is staged") {

@@ -348,6 +348,15 @@ TEST_SUITE("platform: container spec") {
     }
   }
 
+  TEST_CASE("a copy keeps an anonymous volume that was requested with --mount") {
+    auto model = changed(
+        "docker", {"HostConfig", "Mounts"}, *Json::parse(R"([{"Type":"volume","Target":"/js"}])"));
+    model.response.set("Mounts",
+                       *Json::parse(R"([{"Type":"volume","Name":"5f0c","Destination":"/js"}])"));
+    const auto copy = platform::copy_container_spec(model, recorded("docker", "image"), {});
+    CHECK(copy.body["HostConfig"]["Mounts"].items().at(0)["Source"].text() == "5f0c");
+  }
+
   TEST_CASE("ulimit names are converted to the form that the engine accepts") {
     const auto limit = Json::object({{"Name", "RLIMIT_NOFILE"}, {"Soft", 10}, {"Hard", 20}});
     const auto model = changed("podman", {"HostConfig", "Ulimits"}, Json(Json::Array{limit}));
@@ -404,10 +413,26 @@ TEST_SUITE("platform: container audit") {
     CHECK(stops(changed("docker", {"HostConfig", "NetworkMode"}, "container:5f0c"),
                 "container-unsupported"));
     CHECK(stops(changed("docker", {"State", "Status"}, "paused"), "container-paused"));
-    CHECK(stops(changed("podman",
-                        {"Config", "Labels"},
-                        Json::object({{"PODMAN_SYSTEMD_UNIT", "nats.service"}})),
-                "plan-mismatch"));
+  }
+
+  TEST_CASE("an anonymous volume is persistent unless each start creates a new container") {
+    const auto volume = [](const std::string& name, const char* destination) {
+      return Json::object({{"Type", "volume"}, {"Name", name}, {"Destination", destination}});
+    };
+    auto reported =
+        changed("podman",
+                {"Mounts"},
+                Json::Array{volume("store", "/named"), volume(std::string(64, 'a'), "/data")});
+    reported.labels = {{platform::kUnitLabel, "nats.service"}};
+    auto spec = node("podman").executor;
+    CHECK(persistent_directories(reported, spec) == std::vector<std::string>{"/named", "/data"});
+    SUBCASE("a unit") {
+      spec.service = "nats.service";
+    }
+    SUBCASE("--rm") {
+      reported.response.set("HostConfig", Json::object({{"AutoRemove", true}}));
+    }
+    CHECK(persistent_directories(reported, spec) == std::vector<std::string>{"/named"});
   }
 
   TEST_CASE("a dynamic address is reported if the plan depends on it") {
