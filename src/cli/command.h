@@ -40,6 +40,7 @@ struct Command {
   bool has_accept_option = false;
   bool has_advisories_option = false;
   bool uses_selected_context = false;  // the selected nats CLI context is its default cluster
+  bool uses_state = true;              // it may read the state directory
   std::string_view group = {};         // heading in --help; empty: listed on its own line
 };
 

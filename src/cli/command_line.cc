@@ -17,6 +17,7 @@
 #include "plan/nats_context.h"
 #include "rules/catalog.h"
 #include "rules/osv.h"
+#include "run/state_owner.h"
 #include "web/access.h"
 
 #include <algorithm>
@@ -474,10 +475,14 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   }
 
   complete_globals(globals);
-  output::begin_output(globals.color);
+  output::begin_output(globals.color, globals.output);
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   const auto& [definition, handler] = handlers.at(command);
+  if (const auto own =
+          definition->uses_state ? run::check_state_owner(globals.store()) : base::Result<void>();
+      !own)
+    return fail(globals.output, run::Reason::usage_error, own.error().what);
   record_arguments(*command, *definition, words, globals);
   use_token_variable(globals.auth);
 

@@ -14,6 +14,11 @@ namespace cli {
 
 namespace {
 
+Command without_state(Command command) {
+  command.uses_state = false;
+  return command;
+}
+
 // Marks a command that runs checks or gates and can therefore report a risk.
 Command with_accept(Command command) {
   command.has_accept_option = true;
@@ -72,7 +77,7 @@ const std::vector<Command>& command_table() {
       {"Prepare",
        {with_accept(rehearse_command()),
         with_accept(drill_command()),
-        with_advisories(explain_command()),
+        without_state(with_advisories(explain_command())),
         discover_command(),
         runbook_command()}},
       {"Maintain",
@@ -80,7 +85,7 @@ const std::vector<Command>& command_table() {
         with_accept(restart_command()),
         with_accept(repair_command()),
         with_accept(replace_command())}},
-      {"Kubernetes", {controller_command(), wait_command()}},
+      {"Kubernetes", {controller_command(), without_state(wait_command())}},
       {"Runs",
        {pause_command(),
         with_accept(abort_command()),
@@ -92,8 +97,16 @@ const std::vector<Command>& command_table() {
         with_accept(remove_temp_node_command()),
         with_accept(drain_command()),
         with_accept(rebalance_command())}},
-      {"Try", {up_command(), down_command(), sub_command(), pub_command(), request_command()}},
-      {"Set up", {completion_command(), schema_command(), version_command()}},
+      {"Try",
+       {up_command(),
+        down_command(),
+        without_state(sub_command()),
+        without_state(pub_command()),
+        without_state(request_command())}},
+      {"Set up",
+       {without_state(completion_command()),
+        without_state(schema_command()),
+        without_state(version_command())}},
   });
   return kTable;
 }

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "commands/acceptance.h"
 #include "playbook/playbook_reader.h"
-#include "run/run_store.h"
+#include "run/state_owner.h"
 
 #include <map>
 #include <memory>
@@ -125,7 +125,8 @@ Completions complete_option_value(CLI::Option& option, const TypedWords& typed) 
     for (const auto& playbook : playbook::built_in_playbooks())
       found.descriptions[std::string(playbook.name)] = "built-in playbook";
   } else if (name == "RUN" || (name == "CLUSTER" && typed.command->get_name() == "rollback")) {
-    for (const auto& id : run::RunStore(typed.state_directory).runs())
+    const run::RunStore store(typed.state_directory);
+    for (const auto& id : run::check_state_owner(store) ? store.runs() : std::vector<std::string>())
       found.descriptions[id];
   } else if (name == "ID" || name == "--accept") {
     for (const auto& kind : commands::finding_catalog()) {

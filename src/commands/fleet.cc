@@ -44,10 +44,8 @@ ClusterReport run_for_plan(const Settings& settings, const std::string& plan) {
   argv.insert(argv.begin(), {plan::fs::read_symlink("/proc/self/exe", failure), settings.command});
   argv.insert(argv.end(),
               {"--output", "jsonl", "--state-dir", settings.state_dir, plan::fs::absolute(plan)});
-  const auto result = base::run_command({.argv = argv,
-                                         .timeout = base::Wait::kForever,
-                                         .environment = {{"COLUMNS", ""}},
-                                         .separate_stderr = true});
+  const auto result =
+      base::run_command({.argv = argv, .timeout = base::Wait::kForever, .separate_stderr = true});
   if (!result) return {.plan = plan, .errors = result.error().what};
   const auto json = base::Json::parse(result->output);
   const bool is_valid =

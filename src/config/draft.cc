@@ -4,11 +4,13 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/json.h"
+#include "base/ownership.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
 #include "nats/config_parser.h"
 #include "platform/platform.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>
@@ -130,7 +132,7 @@ DraftState compare_draft(const plan::fs::path& directory, const FilesByNode& cur
 
 base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directory,
                                                    const FilesByNode& current) {
-  TRY(base::create_directory(directory));
+  TRY(base::create_own_directory(directory));
   std::error_code failure;
   plan::fs::permissions(directory, plan::fs::perms::owner_all, failure);
   if (failure) return base::Error(base::ErrorCode::io, failure.message()).in(directory.string());

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdio>
 #include <iostream>
+#include <limits>
 #include <optional>
 
 #include <poll.h>
@@ -21,6 +22,7 @@ namespace {
 
 std::atomic<bool> has_called_print = false;
 std::atomic<bool> stdout_has_color = false;
+std::atomic<bool> wraps_errors = true;
 
 class ProcessConsole final : public Console {
  public:
@@ -52,7 +54,8 @@ Console& console() {
   return injected != nullptr ? *injected : of_process;
 }
 
-void begin_output(UseColor use) {
+void begin_output(UseColor use, Output format) {
+  wraps_errors = format == Output::text || ::isatty(::fileno(console().errors())) == 1;
   has_called_print = false;
   stdout_has_color = Terminal::of_stdout(use).color;
 }
@@ -74,7 +77,8 @@ void print(const std::string& text) {
 
 void print_error(const std::string& line) {
   const auto text =
-      wrap("natsctl: " + base::printable(line), width_of(::fileno(console().errors())));
+      wrap("natsctl: " + base::printable(line),
+           wraps_errors ? width_of(::fileno(console().errors())) : std::numeric_limits<int>::max());
   std::fflush(console().out());  // keeps the order of stdout and stderr when both go to one file
   std::fwrite(text.data(), 1, text.size(), console().errors());
 }

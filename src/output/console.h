@@ -37,8 +37,8 @@ void print_error(const std::string& line);
 void print(const std::string& text);
 
 // Sets whether output may use color. Until this is called, print() escapes ANSI color codes like
-// any other control characters.
-void begin_output(UseColor use);
+// any other control characters. With a format for programs, errors are wrapped only on a terminal.
+void begin_output(UseColor use, Output format = Output::text);
 
 // Returns whether print() has been called.
 bool has_printed();

@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/ownership.h"
 #include "base/process.h"
 #include "base/shell.h"
 #include "base/tar.h"
@@ -54,6 +55,14 @@ fs::path cache_directory() {
   const auto cache = base::environment_variable("XDG_CACHE_HOME");
   const auto home = fs::path(base::environment_variable("HOME"));
   return fs::absolute((cache.empty() ? home / ".cache" : fs::path(cache)) / "natsctl/releases");
+}
+
+// The cache has the checksums too, so they prove nothing about a file of another user.
+Result<void> check_cache_owner(const fs::path& directory) {
+  const auto checked = base::check_own_directory(directory, base::kWholeTree);
+  if (checked) return {};
+  return Error(checked.error().code,
+               "the download cache ($XDG_CACHE_HOME) is not safe: " + checked.error().what);
 }
 
 // The names of a release's files, in the cache and on the download page.
@@ -122,9 +131,10 @@ std::vector<nats::Version> tags_in(const std::string& text) {
 Result<void> store(const fs::path& file,
                    const std::string& text,
                    base::FileMode mode = base::FileMode::shared) {
-  auto stored = base::create_directory(file.parent_path());
+  auto stored = base::create_own_directory(file.parent_path());
   if (stored) stored = base::write_file(file, text, mode);
   if (stored) return {};
+  TRY(check_cache_owner(file.parent_path()));
   return Error(
       ErrorCode::io,
       stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to a different directory");
@@ -387,6 +397,7 @@ Result<SuppliedBinary> open_supplied_binary(const fs::path& file, const std::str
     return invalid("not built for Linux; specify the archive for the servers' platform");
   version.erase(os);
   const auto unpacked = cache_directory() / "archives" / digest / "nats-server";
+  TRY(check_cache_owner(unpacked.parent_path()));
   if (const auto cached = base::sha256_of_file(unpacked); !cached || *cached != digest)
     TRY(store(unpacked, binary->text, base::FileMode::executable));
   return SuppliedBinary{unpacked, digest, version};
@@ -445,6 +456,7 @@ Result<ReleaseBinary> fetch_release(const std::string& version,
                                     const Platform& platform,
                                     const DownloadOptions& options) {
   const auto directory = TRY(cache_directory_of(version, options));
+  TRY(check_cache_owner(directory));
   static std::mutex mutex;  // threads would otherwise download the same archive twice
   const std::lock_guard guard(mutex);
   return Fetch(version, platform, TRY(base_url_of(options)), directory, options).run();

@@ -3,9 +3,11 @@
 
 #include "base/digest.h"
 #include "base/environment.h"
+#include "base/ownership.h"
 #include "base/searchable_directory.h"
 #include "base/text.h"
 #include "run/control_request.h"
+#include "run/state_owner.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -70,7 +72,7 @@ fs::path RunStore::default_directory() {
 }
 
 Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now) {
-  TRY(base::create_directory(directory_ / "runs"));
+  TRY(base::create_own_directory(directory_ / "runs"));
   const auto all = runs();
   const auto is_taken = [&](const std::string& second) {
     return std::any_of(
@@ -81,7 +83,7 @@ Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now
 
   auto run =
       fmt::format("{}-{}-{}", format_timestamp(now), to_directory_name(cluster), random_suffix());
-  TRY(base::create_directory(run_directory(run)));
+  TRY(base::create_own_directory(run_directory(run)));
 
   // Restrict access, because server arguments in the plan can contain passwords.
   std::error_code failure;
@@ -128,7 +130,8 @@ fs::path RunStore::lock_of(const std::string& cluster) const {
 
 Result<StateLock> RunStore::lock(const std::string& cluster, const LockHolder& holder) const {
   TRY(base::create_searchable_directory(directory_));  // it may hold the nodes' binaries
-  TRY(base::create_directory(lock_of(cluster).parent_path()));
+  TRY(base::create_own_directory(lock_of(cluster).parent_path()));
+  TRY(check_state_owner(*this));  // another user may have added to it since natsctl started
   auto lock = StateLock::take(lock_of(cluster), holder);
   if (lock || lock.error().code != ErrorCode::refused) return lock;
   return Error(ErrorCode::refused, "this cluster's lock is held by " + lock.error().what);

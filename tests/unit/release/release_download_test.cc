@@ -3,13 +3,16 @@
 
 #include "base/digest.h"
 #include "base/files.h"
+#include "base/ownership.h"
 #include "base/process.h"
 #include "base/wait.h"
 #include "tests/support/eventually.h"
+#include "tests/support/other_user.h"
 #include "tests/support/release_server.h"
 #include "tests/support/scripted_server.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 #include <httplib.h>
 
 namespace {
@@ -63,6 +66,26 @@ struct Downloads {
 }  // namespace
 
 TEST_SUITE("release: release downloads") {
+  TEST_CASE("a cached binary that another user can replace is refused") {
+    Downloads downloads;
+    downloads.server.publish_script("2.14.7", downloads.own.text());
+    const auto fetched = downloads.fetch("2.14.7");
+    REQUIRE(fetched);
+    const support::TempDir shared;
+    support::set_mode(shared.path(), 0755);
+    const auto own = downloads.cached("2.14.7");
+    const support::ScopedVariable cache("XDG_CACHE_HOME", shared.path());
+    REQUIRE(base::create_own_directory(downloads.cached("2.14.7")));
+    std::filesystem::copy(
+        own, downloads.cached("2.14.7"), std::filesystem::copy_options::recursive);
+    REQUIRE(downloads.fetch("2.14.7"));
+
+    support::set_mode(shared / "natsctl", 0777);
+    const auto refused = downloads.fetch("2.14.7");
+    REQUIRE_FALSE(refused);
+    contains(refused.error().what, "the download cache ($XDG_CACHE_HOME) is not safe");
+  }
+
   TEST_CASE("a release is downloaded once, verified and kept in the user's cache") {
     Downloads downloads;
     downloads.server.publish_script("2.14.7", downloads.own.text());
