@@ -145,9 +145,11 @@ std::optional<HttpResponse> Access::refusal(const HttpRequest& request) const {
   }
   const bool may_control = role_of(request) == Role::controller;
   if (!may_control && !is_same_token(token_of(request), read_token.value)) {
-    return HttpResponse{.status = 401,
-                        .body = "This page requires a token. Open the URL that natsctl printed.\n",
-                        .headers = {{"WWW-Authenticate", "Bearer"}}};
+    return HttpResponse{
+        .status = 401,
+        .body =
+            "This page requires a token. Open the URL that natsctl printed, or wrote to a file.\n",
+        .headers = {{"WWW-Authenticate", "Bearer"}}};
   }
   if (is_read_request(request)) return std::nullopt;
   if (!may_control) return HttpResponse{.status = 403, .body = "This token is read-only.\n"};

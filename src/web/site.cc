@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/site.h"
 
+#include "base/files.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "net/ssh_command.h"
 #include "run/control_request.h"
 #include "run/journal.h"
 #include "web/document.h"
@@ -79,6 +81,8 @@ Site::~Site() {
   const std::lock_guard lock(mutex_);
   has_ended_ = true;
   changed_.notify_all();
+  std::error_code ignored;
+  std::filesystem::remove(url_file_, ignored);
 }
 
 void Site::show(const std::string& run) {
@@ -91,6 +95,19 @@ std::string Site::url(Role role) const {
   auto bound = access_;
   bound.address.port = server_->port();
   return bound.url(role);
+}
+
+bool Site::has_token_in_url() const {
+  return access_.token.shown == access_.token.value ||
+         access_.read_token.shown == access_.read_token.value;
+}
+
+base::Result<std::filesystem::path> Site::write_urls() {
+  const std::lock_guard lock(mutex_);
+  if (!url_file_.empty()) return url_file_;
+  const auto file = TRY(net::private_file("web"));
+  TRY(base::write_file(file, url() + "\n" + url(Role::viewer) + "\n", base::FileMode::secret));
+  return url_file_ = file;
 }
 
 void Site::follow(const std::stop_token& stop) {

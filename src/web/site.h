@@ -47,6 +47,13 @@ class Site {
 
   std::string url(Role role = Role::controller) const;  // see Access::url()
 
+  // Returns whether url() contains a token for either role, and not just the name of a variable.
+  bool has_token_in_url() const;
+
+  // Writes the URLs to a file that only the operator can read, one on each line, and returns its
+  // path. The file is removed when the Site is destroyed.
+  base::Result<std::filesystem::path> write_urls();
+
  private:
   struct Snapshot {
     std::string run = {};
@@ -71,11 +78,12 @@ class Site {
   std::atomic<int> streams_ = 0;
   std::mutex control_mutex_;  // serializes control requests, which read the journal
 
-  std::mutex mutex_;  // guards the next four members
+  std::mutex mutex_;  // guards the next five members
   std::condition_variable_any changed_;
   std::string run_;
   std::shared_ptr<const Snapshot> latest_;
   bool has_ended_ = false;
+  std::filesystem::path url_file_;
 
   std::jthread follower_;
   std::unique_ptr<HttpServer> server_;

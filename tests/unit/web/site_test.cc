@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/site.h"
 
+#include "base/files.h"
 #include "run/journal.h"
 #include "tests/support/certificates.h"
 #include "tests/support/environment.h"
@@ -111,6 +112,22 @@ TEST_CASE("an address other than the loopback needs TLS or --web-insecure") {
   }
   for (const auto* address : {"8080", ":8080", "localhost", "127.0.0.2:8080", "[::1]:8080"})
     CHECK_MESSAGE(web::Access::from({.address = address})->address.is_loopback(), address);
+}
+
+TEST_CASE_FIXTURE(SiteFixture, "the file with the URLs is private, and ends with the site") {
+  serve();
+  CHECK(!site->has_token_in_url());
+  site.reset();
+  const support::ScopedVariable none(web::kTokenVariable, "");
+  serve();
+  CHECK(site->has_token_in_url());
+  const auto file = site->write_urls();
+  REQUIRE(file);
+  CHECK(base::read_or_empty(*file) == site->url() + "\n" + site->url(web::Role::viewer) + "\n");
+  using std::filesystem::perms;
+  CHECK(std::filesystem::status(*file).permissions() == (perms::owner_read | perms::owner_write));
+  site.reset();
+  CHECK(!std::filesystem::exists(*file));
 }
 
 TEST_CASE("the token is random unless it is given, and a given one is never printed") {

@@ -4,7 +4,7 @@
 //   cd tests/system/e2e/js && npm ci && node screenshots.mjs ../../../../build/natsctl /tmp/shots
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { connect } from "@nats-io/transport-node";
@@ -73,8 +73,8 @@ async function upgrade(page, file) {
   const child = spawn(natsctl, ["upgrade", file, "--yes", "--web", ...options], { stdio: ["ignore", "inherit", "pipe"] });
   const exit = once(child, "exit");
   for await (const line of createInterface(child.stderr)) {
-    const url = line.match(/http:\S+token=\S+/);
-    if (url) return page.goto(url[0]).then(() => ({ exit }));
+    const urls = line.match(/the first URL in (.+);/);
+    if (urls) return page.goto(readFileSync(urls[1], "utf8").split("\n")[0]).then(() => ({ exit }));
     console.error(line);
   }
   throw new Error("natsctl has served no page");
