@@ -8,8 +8,9 @@ namespace base {
 
 Command operator_command(const std::string& text, Command options) {
   options.argv = {"/bin/sh", "-c", text};
-  if (const auto surroundings = ScopedEntry<Surroundings>::newest()) {
-    const auto& variables = surroundings->command_variables;
+  if (const auto surroundings = ScopedEntry<Surroundings>::newest();
+      surroundings && surroundings->command_variables) {
+    const auto variables = surroundings->command_variables();
     options.environment.insert(options.environment.begin(), variables.begin(), variables.end());
   }
   return options;

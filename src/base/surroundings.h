@@ -4,6 +4,7 @@
 #include "base/process.h"
 #include "base/scoped_entry.h"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,8 +20,8 @@ struct Surroundings {
   fs::path directory = {};  // empty: natsctl's own
   // These apply to every child process. A variable without a value is unset.
   std::map<std::string, std::optional<std::string>> variables = {};
-  // These apply to the operator's commands only.
-  std::map<std::string, std::string> command_variables = {};
+  // Returns those that apply to the operator's commands only. It is called before each of them.
+  std::function<std::map<std::string, std::string>()> command_variables = {};
 };
 
 // Returns the command that runs a shell command of the operator, such as a hook, on this host.

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "commands/advisory_text.h"
+#include "commands/stored_paths.h"
 #include "output/findings_text.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
@@ -104,6 +105,12 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
   // Every run without a plan file writes its discovered plan to the same place.
   const bool is_discovered = run.plan_file.starts_with((settings.state_dir / "clusters/").string());
   if (is_discovered || !is_edited_since(run.plan_file, run.started)) return true;
+  const auto target = read_target(settings.store(), run.run);
+  if (!is_trusted(target ? target->value_or(StoredTarget()) : StoredTarget(), run.plan_file)) {
+    output::print_error(
+        fmt::format("ignoring {}, because another user has gained control of it", run.plan_file));
+    return true;
+  }
 
   base::Problems problems;
   const auto file = plan::read_plan_file(run.plan_file, plan::NamedFiles::unchecked, problems);

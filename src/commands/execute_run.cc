@@ -420,7 +420,8 @@ RunSummary run_steps(Session& session,
 }
 
 // Adds what only the steps and the options of a run reveal.
-void complete_target(Session& session, const playbook::Steps& steps, const RunOptions& options) {
+void complete_target(Session& session, const NewRun& new_run, const RunOptions& options) {
+  const auto& steps = new_run.steps;
   auto* target = session.target();
   if (target == nullptr) return;
   std::vector<std::string> nodes;
@@ -430,9 +431,26 @@ void complete_target(Session& session, const playbook::Steps& steps, const RunOp
     }
   }
   target->locate(session.plan, nodes);
-  auto commands = local_commands_of(steps);
+  auto commands = local_commands_of(session.plan, steps);
   commands.push_back(options.hold_while);
   target->add_commands(session.plan, std::move(commands));
+  const auto controls = controls_from(options, options.inherited);
+  target->add_paths(session.plan, steps, controls);
+  if (new_run.target)
+    target->add_paths(with_release(session.plan, *new_run.target), steps, controls);
+}
+
+// Adds what the options of a resume name. The run can continue without this, as on a full disk.
+void extend_target(Session& session,
+                   const std::string& run,
+                   const run::RunState& state,
+                   const RunOptions& options) {
+  auto* target = session.target();
+  if (target == nullptr || (options.hold_while.empty() && options.notify_file.empty())) return;
+  target->add_commands(session.plan, {options.hold_while});
+  target->add_paths(session.plan, state.steps, controls_from(options, state.controls));
+  if (const auto written = write_target(session.settings.store(), run, target->stored()); !written)
+    output::print_error(written.error().what);
 }
 
 Result<ActiveRun> acquire_state_lock(const Session& session) {
@@ -487,7 +505,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   auto active_run = acquire_state_lock(session);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
 
-  complete_target(session, new_run.steps, options);
+  complete_target(session, new_run, options);
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
   auto& release = session.plan.release;
   if (release.sha256.empty()) {
@@ -553,9 +571,9 @@ RunSummary continue_run(Session& session,
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
   if (!journal)
     return fail_to_start(session.settings, run::Reason::journal_failed, journal.error().what);
-  const auto steps = run::fold(journal->events()).steps;
-  if (auto* target = session.target()) target->add_commands(session.plan, {options.hold_while});
-  return run_steps(session, *active_run, *journal, {steps, start}, options);
+  const auto state = run::fold(journal->events());
+  extend_target(session, run, state, options);
+  return run_steps(session, *active_run, *journal, {state.steps, start}, options);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <regex>
 
 #include <fmt/format.h>
 
@@ -24,28 +25,40 @@ const findings::Kind kVariableChanged(
          "secret.\n\nSet the variable as it was, or accept the risk if the new value is "
          "intended."});
 
-constexpr std::array kSelectorVariables = {"ANSIBLE_INVENTORY",
-                                           "AWS_DEFAULT_REGION",
-                                           "AWS_PROFILE",
-                                           "AWS_REGION",
-                                           "CLOUDSDK_ACTIVE_CONFIG_NAME",
-                                           "CLOUDSDK_CORE_PROJECT",
-                                           "CONSUL_HTTP_ADDR",
-                                           "CONTAINER_CONNECTION",
-                                           "CONTAINER_HOST",
-                                           "DOCKER_CONFIG",
-                                           "DOCKER_CONTEXT",
-                                           "DOCKER_HOST",
-                                           "HELM_KUBECONTEXT",
-                                           "HELM_NAMESPACE",
-                                           "KUBECONFIG",
-                                           "NATS_CONTEXT",
-                                           "NATS_URL",
-                                           "NOMAD_ADDR",
-                                           "TELEPORT_CLUSTER",
-                                           "TELEPORT_PROXY",
-                                           "VAULT_ADDR",
-                                           "VAULT_NAMESPACE"};
+// A variable with which a common tool selects a cluster or an account.
+struct Selector {
+  enum class Value { name, address, path };
+
+  const char* name;
+  Value value;
+};
+
+constexpr auto kSelectors = std::to_array<Selector>({
+    {"ANSIBLE_INVENTORY", Selector::Value::path},
+    {"AWS_DEFAULT_REGION", Selector::Value::name},
+    {"AWS_PROFILE", Selector::Value::name},
+    {"AWS_REGION", Selector::Value::name},
+    {"CLOUDSDK_ACTIVE_CONFIG_NAME", Selector::Value::name},
+    {"CLOUDSDK_CORE_PROJECT", Selector::Value::name},
+    {"CONSUL_HTTP_ADDR", Selector::Value::address},
+    {"CONTAINER_CONNECTION", Selector::Value::name},
+    {"CONTAINER_HOST", Selector::Value::address},
+    {"DOCKER_CONFIG", Selector::Value::path},
+    {"DOCKER_CONTEXT", Selector::Value::name},
+    {"DOCKER_HOST", Selector::Value::address},
+    {"HELM_KUBECONTEXT", Selector::Value::name},
+    {"HELM_NAMESPACE", Selector::Value::name},
+    {"KUBECONFIG", Selector::Value::path},
+    {"NATS_CONTEXT", Selector::Value::name},
+    {"NATS_URL", Selector::Value::address},
+    {"NOMAD_ADDR", Selector::Value::address},
+    {"TELEPORT_CLUSTER", Selector::Value::name},
+    {"TELEPORT_PROXY", Selector::Value::address},
+    {"VAULT_ADDR", Selector::Value::address},
+    {"VAULT_NAMESPACE", Selector::Value::name},
+});
+
+constexpr std::string_view kSocketScheme = "unix://";
 
 // These differ between two shells of one operator, or natsctl sets them itself.
 constexpr std::array kSessionVariables = {
@@ -53,32 +66,83 @@ constexpr std::array kSessionVariables = {
 
 constexpr const char* kUnsetFingerprint = "unset";
 
-// ssh://ann@h1 names a user. In any other URL, that part is a token or has a password.
-bool may_have_credentials(const std::string& value) {
-  const auto user = value.substr(0, value.rfind('@'));
-  constexpr std::string_view kSsh = "ssh://";
-  return user != value && (!user.starts_with(kSsh) || user.find(':', kSsh.size()) != user.npos);
+const Selector* find_selector(std::string_view name) {
+  const auto found = std::ranges::find(kSelectors, name, &Selector::name);
+  return found == kSelectors.end() ? nullptr : &*found;
+}
+
+// Accepts a host and a port, a socket, or an ssh destination. Any other part of a URL may be a token.
+bool is_plain_address(const std::string& address) {
+  static const std::regex plain(R"(\s*(([\w+]+://)?[-\w.:\[\]]*/?|)"
+                                R"((unix://|ssh://([-\w.]+@)?[-\w.:\[\]]+)(/[-\w./]*)?)\s*)");
+  constexpr std::size_t kMaxLength = 512;  // std::regex recurses for each character
+  return address.size() <= kMaxLength && std::regex_match(address, plain);
+}
+
+bool may_have_secret(const Selector& selector, const std::string& value) {
+  if (selector.value == Selector::Value::address)
+    return !std::ranges::all_of(base::split(value, ','), is_plain_address);
+  return value.contains("://") || value.contains('?');
 }
 
 // A secret may be rotated during a pause, so only its presence counts.
-std::string fingerprint_of_variable(const std::string& name) {
-  const auto value = plan::process_environment()(name);
+std::string fingerprint_of(const std::string& name, const std::optional<std::string>& value) {
   if (!value) return kUnsetFingerprint;
   return base::names_secret(name) ? "set" : platform::short_fingerprint(*value);
+}
+
+std::string fingerprint_of_variable(const std::string& name) {
+  return fingerprint_of(name, plan::process_environment()(name));
 }
 
 }  // namespace
 
 void capture_selectors(StoredTarget& target) {
-  for (const auto* name : kSelectorVariables) {
-    const auto value = plan::process_environment()(name);
-    if (!value || !may_have_credentials(*value)) target.variables[name] = value;
+  for (const auto& selector : kSelectors) {
+    const auto value = plan::process_environment()(selector.name);
+    if (!value || !may_have_secret(selector, *value)) target.variables[selector.name] = value;
   }
+}
+
+void forget_secret_values(StoredTarget& target) {
+  std::erase_if(target.variables, [&](const auto& variable) {
+    const auto& [name, value] = variable;
+    const auto* selector = find_selector(name);
+    if (selector == nullptr || !value || !may_have_secret(*selector, *value)) return false;
+    if (target.contexts) target.fingerprints[name] = fingerprint_of(name, value);
+    return true;
+  });
+}
+
+bool sets_only_selectors(const StoredTarget& target) {
+  const auto is_selector = [](const auto& variable) {
+    return find_selector(variable.first) != nullptr;
+  };
+  return std::ranges::all_of(target.variables, is_selector) &&
+         (!target.contexts || std::ranges::all_of(target.contexts->variables, is_selector));
+}
+
+std::vector<std::string> paths_in_variables(const StoredTarget& target) {
+  std::vector<std::string> paths;
+  for (const auto& [name, value] : target.variables) {
+    const auto* selector = find_selector(name);
+    if (selector == nullptr || !value) continue;
+    if (value->starts_with(kSocketScheme)) paths.push_back(value->substr(kSocketScheme.size()));
+    if (selector->value != Selector::Value::path) continue;
+    const bool is_kubeconfig = name == "KUBECONFIG";
+    if (is_kubeconfig && !has_kubeconfig_file(*value, target.directory)) continue;  // not restored
+    for (auto& path : base::split(*value, is_kubeconfig ? ':' : ','))
+      paths.push_back(std::move(path));
+  }
+  return paths;
 }
 
 void capture_fingerprints(StoredTarget& target, const std::set<std::string>& names) {
   auto wanted = names;
-  if (target.contexts) wanted.insert(kSelectorVariables.begin(), kSelectorVariables.end());
+  if (target.contexts) {
+    for (const auto& selector : kSelectors)
+      wanted.insert(selector.name);
+  }
   for (const auto& name : wanted) {
     if (!target.variables.contains(name) && !std::ranges::contains(kSessionVariables, name))
       target.fingerprints.try_emplace(name, fingerprint_of_variable(name));
@@ -101,10 +165,10 @@ findings::Findings check_fingerprints(const StoredTarget& target) {
   return found;
 }
 
-bool has_kubeconfig_file(const std::string& files) {
-  return std::ranges::any_of(base::split(files, ':'), [](const std::string& file) {
+bool has_kubeconfig_file(const std::string& files, const std::string& directory) {
+  return std::ranges::any_of(base::split(files, ':'), [&](const std::string& file) {
     std::error_code failure;
-    return run::fs::exists(file, failure);
+    return !file.empty() && run::fs::exists(run::fs::path(directory) / file, failure);
   });
 }
 

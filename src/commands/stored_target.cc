@@ -2,6 +2,7 @@
 #include "commands/stored_target.h"
 
 #include "base/files.h"
+#include "commands/run_variables.h"
 
 #include <algorithm>
 
@@ -45,6 +46,11 @@ StoredTarget target_from_json(const Json& json) {
                        .kube_context = contexts["kube_context"].text(),
                        .kube_server = contexts["kube_server"].text()};
   }
+  if (json["writers"].is_object()) target.writers.emplace();
+  for (const auto& [path, writers] : json["writers"].fields()) {
+    for (const auto& writer : writers.items())
+      (*target.writers)[path].insert(writer.text());
+  }
   return target;
 }
 
@@ -74,6 +80,12 @@ Json to_json(const StoredTarget& target) {
                            {"kube_context", contexts->kube_context},
                            {"kube_server", contexts->kube_server}}));
   }
+  if (target.writers) {
+    auto writers = Json::object();
+    for (const auto& [path, of_path] : *target.writers)
+      writers.set(path, Json::Array(of_path.begin(), of_path.end()));
+    json.set("writers", writers);
+  }
   return json;
 }
 
@@ -93,7 +105,11 @@ base::Result<std::optional<StoredTarget>> read_target(const run::RunStore& store
   if (!text) return text.error();
   const auto json = Json::parse(*text);
   const auto format = json ? (*json)["format"].integer() : 0;
-  if (format == kTargetFormat) return std::optional(target_from_json(*json));
+  if (format >= 1 && format <= kTargetFormat) {
+    auto target = target_from_json(*json);
+    forget_secret_values(target);  // format 1 kept a token in a URL's query or path
+    if (sets_only_selectors(target)) return std::optional(std::move(target));
+  }
   if (format > kTargetFormat) {
     return base::Error(
         base::ErrorCode::refused,

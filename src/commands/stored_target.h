@@ -8,13 +8,14 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 // The file runs/RUN/target.json: what the operator's surroundings meant when the run began. It contains
 // no secrets (invariant I21).
 namespace commands {
 
-inline constexpr int kTargetFormat = 1;
+inline constexpr int kTargetFormat = 2;
 
 struct StoredTarget {
   std::map<std::string, platform::Place> places = {};  // by node
@@ -35,6 +36,10 @@ struct StoredTarget {
 
   std::optional<Contexts> contexts = {};  // absent if the run has no such command
 
+  // Who else could write the run's paths when the operator chose them, by the file or directory that
+  // allowed it (stored_paths.h). Format 1 has no such record.
+  std::optional<std::map<std::string, std::set<std::string>>> writers = {};
+
   bool operator==(const StoredTarget&) const = default;
 };
 
@@ -45,7 +50,7 @@ base::Result<void> write_target(const run::RunStore& store,
                                 const StoredTarget& target);
 
 // Returns nullopt for a run of a natsctl that stored no target. Fails with ErrorCode::refused for the
-// format of a newer natsctl.
+// format of a newer natsctl, and with ErrorCode::invalid if it sets a variable that natsctl never stores.
 base::Result<std::optional<StoredTarget>> read_target(const run::RunStore& store,
                                                       const std::string& run);
 

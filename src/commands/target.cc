@@ -5,15 +5,18 @@
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "commands/kubeconfig_copy.h"
 #include "commands/review.h"
 #include "commands/run_variables.h"
-#include "net/ssh_command.h"
+#include "commands/stored_paths.h"
 #include "output/console.h"
 #include "plan/nats_context.h"
 #include "plan/variables.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
+#include "run/journal.h"
+#include "run/state_owner.h"
 
 #include <algorithm>
 #include <mutex>
@@ -91,15 +94,6 @@ findings::Findings check_places(const PlacesByNode& earlier, const PlacesByNode&
   return found;
 }
 
-std::vector<std::string> commands_in_plan(const plan::Plan& plan) {
-  auto commands = plan.hooks.before_node;
-  commands.insert(commands.end(), plan.hooks.after_node.begin(), plan.hooks.after_node.end());
-  const auto probe = plan.probe.value_or(plan::Probe());
-  for (const auto& auth : {plan.auth, plan.system_auth.value_or(plan::Auth()), probe.auth})
-    commands.insert(commands.end(), {auth.password.command, auth.token.command, auth.nkey.command});
-  return commands;
-}
-
 // Source: docs.docker.com/reference/cli/docker, "Configuration files"
 std::string selected_docker_context() {
   auto directory = base::environment_variable("DOCKER_CONFIG");
@@ -122,12 +116,27 @@ std::map<std::string, std::string> selected_contexts() {
 // kubeconfig with the shell, and the stored context must then come from the current one.
 auto variables_to_restore(const StoredTarget& stored) {
   auto variables = stored.variables;
-  std::erase_if(variables, [](const auto& variable) {
+  std::erase_if(variables, [&](const auto& variable) {
     const auto& [name, value] = variable;
     return value == plan::process_environment()(name) ||
-           (name == kKubeconfigVariable && value && !has_kubeconfig_file(*value));
+           (name == kKubeconfigVariable && value && !has_kubeconfig_file(*value, stored.directory));
   });
   return variables;
+}
+
+base::Result<findings::Findings> check_paths_of_run(const run::RunStore& store,
+                                                    const std::string& run,
+                                                    const StoredTarget& stored,
+                                                    const plan::Plan& plan) {
+  const auto state = run::fold(TRY(run::load_journal(store.journal_of(run))));
+  return check_writers(stored, paths_of_run(stored, plan, state.steps, state.controls));
+}
+
+// A run without commands can do without its directory.
+bool can_use_directory(const StoredTarget& stored) {
+  std::error_code failure;
+  return plan::fs::is_directory(stored.directory, failure) &&
+         (stored.contexts || is_trusted(stored, stored.directory));
 }
 
 }  // namespace
@@ -136,9 +145,12 @@ std::shared_ptr<Target> Target::resolve(plan::Plan& plan) {
   std::error_code failure;
   StoredTarget stored{.directory = plan::fs::current_path(failure).string()};
   capture_selectors(stored);
+  // A resume can do without these two, so they are not among the paths that it requires.
+  record_writers(stored,
+                 {{stored.directory, IfMissing::harmless}, {plan.file, IfMissing::harmless}});
   auto target = std::make_shared<Target>(std::move(stored));
   target->locate(plan, nodes_of_target(plan));
-  target->add_commands(plan, commands_in_plan(plan));
+  target->add_commands(plan, local_commands_of(plan));
   return target;
 }
 
@@ -148,13 +160,23 @@ Target::Restored Target::restore(const Settings& settings,
   const auto refuse = [&](const std::string& why) {
     return Restored{.exit_code = output::fail(settings.output, run::Reason::usage_error, why)};
   };
+  // The next hop reads its run long after natsctl has started.
+  if (const auto own = run::check_state_owner(settings.store()); !own)
+    return refuse(own.error().what);
   const auto read = read_target(settings.store(), run);
   if (!read) return refuse(read.error().what);
-  if (!*read) return {.target = resolve(plan)};
-  const auto& stored = **read;
+  const auto stored = read->value_or(StoredTarget());
 
-  std::error_code failure;
-  const bool has_directory = plan::fs::is_directory(stored.directory, failure);
+  // This comes first, because locating a node runs kubectl or ssh.
+  auto accepted = plan.policy.accept;
+  accepted.add_all(settings.accept.entries);
+  const auto untrusted = check_paths_of_run(settings.store(), run, stored, plan);
+  if (!untrusted) return refuse(untrusted.error().what);
+  if (!findings::blocking(*untrusted, accepted).empty())
+    return {.exit_code = print_verdict(settings, *untrusted, accepted)};
+  if (!*read) return {.target = resolve(plan)};
+
+  const bool has_directory = can_use_directory(stored);
   if (!has_directory && stored.contexts && !stored.directory.empty()) {
     return refuse(
         fmt::format("the commands of run {} need its working directory {}, which no "
@@ -181,8 +203,6 @@ Target::Restored Target::restore(const Settings& settings,
     return {.exit_code = exit_code};
   auto found = check_places(stored.places, places);
   findings::append(found, check_fingerprints(stored));
-  auto accepted = plan.policy.accept;
-  accepted.add_all(settings.accept.entries);
   if (!findings::blocking(found, accepted).empty())
     return {.exit_code = print_verdict(settings, found, accepted)};
 
@@ -198,11 +218,6 @@ Target::Restored Target::restore(const Settings& settings,
     target->pin_kube_context(files, context);
   }
   return {.target = std::move(target)};
-}
-
-Target::~Target() {
-  std::error_code ignored;
-  plan::fs::remove(kubeconfig_, ignored);
 }
 
 void Target::locate(plan::Plan& plan, const std::vector<std::string>& nodes) {
@@ -221,15 +236,22 @@ void Target::add_commands(const plan::Plan& plan, std::vector<std::string> comma
   if (commands.empty()) return;
   if (!stored_.contexts) {
     const auto files = kubeconfig_files(plan);
-    const auto context = has_kubeconfig_file(files) ? platform::read_kube_context(
-                                                          files, setting(platform::kContextSetting))
-                                                    : platform::KubeContext();
+    const auto context =
+        has_kubeconfig_file(files, surroundings_.directory)
+            ? platform::read_kube_context(files, setting(platform::kContextSetting))
+            : platform::KubeContext();
     stored_.contexts = {.variables = selected_contexts(),
                         .kube_context = context.name,
                         .kube_server = context.server};
     pin_kube_context(files, context);
   }
   capture_fingerprints(stored_, base::variables_named_in(base::join(commands, "\n")));
+}
+
+void Target::add_paths(const plan::Plan& plan,
+                       const playbook::Steps& steps,
+                       const run::RunControls& controls) {
+  record_writers(stored_, paths_of_run(stored_, plan, steps, controls));
 }
 
 std::string Target::setting(const std::string& name) const {
@@ -250,16 +272,21 @@ std::string Target::kubeconfig_files(const plan::Plan& plan) const {
 }
 
 void Target::pin_kube_context(const std::string& files, const platform::KubeContext& context) {
-  surroundings_.command_variables = stored_.contexts.value_or(StoredTarget::Contexts()).variables;
-  if (!context.kubeconfig.empty()) {
-    const auto file = net::private_file("kubeconfig");
-    const auto written =
-        file ? base::write_file(*file, context.kubeconfig, base::FileMode::secret) : file.error();
-    if (written) kubeconfig_ = *file;
-    if (!written) output::print_error("your commands cannot use kubectl: " + written.error().what);
-    surroundings_.command_variables[kKubeconfigVariable] =
-        written ? kubeconfig_.string() + ":" + files : "/dev/null";
+  std::shared_ptr<KubeconfigCopy> copy;
+  if (auto pinned = base::Json::parse(context.kubeconfig)) {
+    std::error_code failure;
+    const auto directory = plan::fs::current_path(failure) / surroundings_.directory;
+    copy = std::make_shared<KubeconfigCopy>(files, directory, *std::move(pinned));
   }
+  surroundings_.command_variables =
+      [copy, contexts = stored_.contexts.value_or(StoredTarget::Contexts())] {
+        auto variables = contexts.variables;
+        if (!copy) return variables;
+        const auto copies = copy->update();
+        if (!copies) output::print_error("your command cannot use kubectl: " + copies.error().what);
+        variables[kKubeconfigVariable] = copies ? *copies : "/dev/null";
+        return variables;
+      };
   publish();
 }
 
@@ -291,12 +318,23 @@ std::vector<std::string> Target::with_explicit_options(std::vector<std::string> 
   return arguments;
 }
 
-std::vector<std::string> local_commands_of(const playbook::Steps& steps) {
+std::vector<std::string> local_commands_of(const plan::Plan& plan) {
+  auto commands = plan.hooks.before_node;
+  commands.insert(commands.end(), plan.hooks.after_node.begin(), plan.hooks.after_node.end());
+  const auto probe = plan.probe.value_or(plan::Probe());
+  for (const auto& auth : {plan.auth, plan.system_auth.value_or(plan::Auth()), probe.auth})
+    commands.insert(commands.end(), {auth.password.command, auth.token.command, auth.nkey.command});
+  return commands;
+}
+
+std::vector<std::string> local_commands_of(const plan::Plan& plan, const playbook::Steps& steps) {
   std::vector<std::string> commands;
   const auto add = [&](const std::vector<playbook::Step>& list) {
     for (const auto& step : list) {
-      if (step.type().effect == playbook::Effect::runs_command)
-        commands.push_back(step.argument("command") + step.argument(playbook::kRunLocal));
+      if (step.type().effect != playbook::Effect::runs_command) continue;
+      commands.push_back(step.argument("command") + step.argument(playbook::kRunLocal));
+      if (const auto* node = plan.find(step.node); node != nullptr && !node->executor.is_remote())
+        commands.push_back(step.argument(playbook::kRun));
     }
   };
   add(steps.list);

@@ -6,6 +6,7 @@
 #include "commands/stored_target.h"
 #include "plan/plan.h"
 #include "playbook/step.h"
+#include "run/event.h"
 
 #include <memory>
 #include <string>
@@ -27,12 +28,13 @@ class Target {
     int exit_code = run::kSuccess;
   };
 
-  // Selects the stored target of a run again, and refuses if its plan now leads elsewhere. Read-only.
+  // Selects the stored target of a run again, and refuses if its plan now leads elsewhere, or if
+  // another user has gained control of one of its paths. Read-only.
   static Restored restore(const Settings& settings, const std::string& run, plan::Plan& plan);
 
   explicit Target(StoredTarget stored) : stored_(std::move(stored)) {}
 
-  ~Target();
+  ~Target() = default;
   Target(const Target&) = delete;
   Target& operator=(const Target&) = delete;
 
@@ -41,6 +43,11 @@ class Target {
 
   // Adds shell commands of the operator that run on this host. Empty ones are ignored.
   void add_commands(const plan::Plan& plan, std::vector<std::string> commands);
+
+  // Records who else can write the paths of a run with these parts. Call it after add_commands().
+  void add_paths(const plan::Plan& plan,
+                 const playbook::Steps& steps,
+                 const run::RunControls& controls);
 
   // Names at most `max_places` of the places, such as "context staging, namespace shop". Returns an
   // empty string for processes on this host.
@@ -61,11 +68,11 @@ class Target {
   StoredTarget stored_;
   base::Surroundings surroundings_;
   std::unique_ptr<base::ScopedEntry<base::Surroundings>> published_;
-  plan::fs::path kubeconfig_;  // a temporary file; see platform::KubeContext
 };
 
-// Returns the operator's commands in these steps that run on this host.
-std::vector<std::string> local_commands_of(const playbook::Steps& steps);
+// Returns the operator's commands in the plan, or in its steps, that run on this host. Some may be empty.
+std::vector<std::string> local_commands_of(const plan::Plan& plan);
+std::vector<std::string> local_commands_of(const plan::Plan& plan, const playbook::Steps& steps);
 
 // Returns the text of a prompt, followed by the target in parentheses. `target` may be null.
 std::string with_target(const std::string& action, const Target* target);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "tests/support/environment.h"
 #include "tests/support/findings.h"
+#include "tests/support/other_user.h"
 #include "tests/system/e2e/kills.h"
 
 #include <doctest/doctest.h>
@@ -33,6 +34,7 @@ struct KilledRunWithHook {
   support::ScopedVariable log{"HOOK_LOG", testbed.path("hooks")};
   support::ScopedVariable stage{"STAGE", "unnamed-secret"};
   support::ScopedVariable url{"NATS_URL", "nats://ann:url-secret@127.0.0.1:1"};
+  support::ScopedVariable consul{"CONSUL_HTTP_ADDR", "http://127.0.0.1:1/?token=query-secret"};
 };
 
 }  // namespace
@@ -61,10 +63,47 @@ TEST_SUITE("e2e: the target of a run") {
     CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
   }
 
+  TEST_CASE_FIXTURE(KilledRunWithHook, "no command reads a run that another user can write") {
+    for (auto at = testbed.newest_run(); base::is_below(at, testbed.path(""));
+         at = at.parent_path())
+      support::set_mode(at, 0755);
+    support::set_mode(target_file(), 0666);
+    for (const auto* command :
+         {"resume", "rollback", "abort", "pause", "runs", "report", "journal"}) {
+      const auto refused = testbed.natsctl({command});
+      CHECK_MESSAGE(refused.exit_code == 2, refused.text);
+      CHECK(refused.has("target.json is writable by every user"));
+    }
+    CHECK(testbed.natsctl({"version"}).exit_code == 0);
+    support::set_mode(target_file(), 0600);
+  }
+
+  TEST_CASE_FIXTURE(KilledRunWithHook, "a file of a hook that another user can write is a risk") {
+    const support::ScopedVariable token("API_TOKEN", "first-secret");
+    support::set_mode(testbed.path(""), 0755);
+    support::set_mode(testbed.path("hooks"), 0666);
+    const auto refused = testbed.natsctl({"resume"});
+    CHECK_MESSAGE(refused.exit_code == 3, refused.text);
+    CHECK(support::finds(refused.text, "untrusted-path", testbed.path("hooks")));
+    const auto resumed = testbed.natsctl({"resume", "--accept", "untrusted-path"});
+    CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+  }
+
+  TEST_CASE_FIXTURE(KilledRunWithHook, "the web token is printed only to a terminal") {
+    const support::ScopedVariable no_ci("CI", "");
+    auto report = testbed.natsctl_on_terminal({"report", "--web"});
+    report.expect("/?token=");
+
+    const support::ScopedVariable token("API_TOKEN", "first-secret");
+    const auto resumed = testbed.natsctl({"resume", "--web"});
+    CHECK_MESSAGE(resumed.has("watch at the first URL in /"), resumed.text);
+    CHECK(!resumed.has("token="));
+  }
+
   TEST_CASE_FIXTURE(KilledRunWithHook, "only a target of a newer natsctl is refused") {
     const auto stored = base::read_or_empty(target_file());
     REQUIRE(base::write_file(target_file(),
-                             base::replace_all(stored, "\"format\": 1", "\"format\": 2")));
+                             base::replace_all(stored, "\"format\": 2", "\"format\": 3")));
     const auto refused = testbed.natsctl({"abort"});
     CHECK_MESSAGE(refused.has("from a newer natsctl"), refused.text);
 

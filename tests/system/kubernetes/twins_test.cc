@@ -39,7 +39,7 @@ kind: ClusterPlan
 discover: { statefulset: nats }
 policy: { drain: { duration: 30s, grace: 1s }, gates: { stable_for: 200ms, timeout: 90s } }
 hooks:
-  after_node: ['kubectl get pod $NATSCTL_NODE -o "jsonpath={ .metadata.namespace } " >>~/hooks']
+  after_node: ['kubectl --kubeconfig "$KUBECONFIG" get pod $NATSCTL_NODE -o "jsonpath={ .metadata.namespace } " >>~/hooks']
 )"));
     twin_before_ = state_of_twin();
   }

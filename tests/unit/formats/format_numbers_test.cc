@@ -136,7 +136,8 @@ TEST_SUITE("format numbers") {
         .places = {{"A", {.settings = {{"HostName", ""}}}}},
         .variables = {{"KUBECONFIG", ""}, {"NATS_URL", std::nullopt}},
         .fingerprints = {{"STAGE", ""}},
-        .contexts = commands::StoredTarget::Contexts{.variables = {{"NATS_CONTEXT", ""}}}};
+        .contexts = commands::StoredTarget::Contexts{.variables = {{"NATS_CONTEXT", ""}}},
+        .writers = {{{"/srv/ops", {"user 1001"}}}}};
     Keys keys;
     add_keys(keys, "target", to_json(target));
     check_keys(fmt::format("target-{}", commands::kTargetFormat), keys);

@@ -1,0 +1,1 @@
+tests(commands_tests DEPENDS commands test_support)
