@@ -111,9 +111,9 @@ Result<plan::Release> copy_from_image(platform::Executor& executor,
   if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
 
   plan::Release release;
-  release.binary = cached_binary_of_image(member.executor.host, facts.running->binary.string());
+  release.binary =
+      TRY(cached_binary_of_image(member.executor.host, facts.running->binary.string()));
   std::error_code failed;
-  plan::fs::create_directories(release.binary.parent_path(), failed);
   if (!plan::fs::exists(release.binary, failed))
     TRY(platform::copy_server_binary(executor, member, release.binary));
 

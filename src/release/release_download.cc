@@ -462,8 +462,11 @@ Result<ReleaseBinary> fetch_release(const std::string& version,
   return Fetch(version, platform, TRY(base_url_of(options)), directory, options).run();
 }
 
-fs::path cached_binary_of_image(const std::string& host, const std::string& image_id) {
-  return cache_directory() / "images" / base::sha256(host + "\n" + image_id) / "nats-server";
+Result<fs::path> cached_binary_of_image(const std::string& host, const std::string& image_id) {
+  const auto directory = cache_directory() / "images" / base::sha256(host + "\n" + image_id);
+  TRY(check_cache_owner(directory));
+  TRY(base::create_own_directory(directory));
+  return directory / "nats-server";
 }
 
 }  // namespace release

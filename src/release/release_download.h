@@ -104,6 +104,7 @@ base::Result<std::filesystem::path> cache_directory_of(const std::string& versio
 // Returns the cache path for the binary extracted from an image. Each host has its own cache
 // entries, so that a container runtime that reports a false image ID cannot affect other hosts.
 // `host` is the ssh destination, or empty for the local host.
-std::filesystem::path cached_binary_of_image(const std::string& host, const std::string& image_id);
+base::Result<std::filesystem::path> cached_binary_of_image(const std::string& host,
+                                                           const std::string& image_id);
 
 }  // namespace release

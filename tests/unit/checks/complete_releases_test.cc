@@ -105,9 +105,8 @@ TEST_SUITE("checks: release") {
       node.executor = {.type = "docker", .host = engine};
       before.host(node.name).state.running->binary = "sha256:5f0c";
     }
-    const auto copy = release::cached_binary_of_image(engine, "sha256:5f0c");
+    const auto copy = *release::cached_binary_of_image(engine, "sha256:5f0c");
     const auto mark = before.dir / "mark";
-    std::filesystem::create_directories(copy.parent_path());
     REQUIRE(base::write_file(copy,
                              "#!/bin/sh\n: >" + mark.string() + "\necho 'nats-server: v2.9.10'\n",
                              base::FileMode::executable));
@@ -122,9 +121,9 @@ TEST_SUITE("checks: release") {
   }
 
   TEST_CASE("an engine cannot choose the cache entry of another host, or a path outside") {
-    const auto local = release::cached_binary_of_image("", "sha256:5f0c");
+    const auto local = *release::cached_binary_of_image("", "sha256:5f0c");
     for (const auto* id : {"sha256:5f0c", "sha256:../../../bin", "sha256:/usr/bin"}) {
-      const auto remote = release::cached_binary_of_image("h1", id);
+      const auto remote = *release::cached_binary_of_image("h1", id);
       CHECK(remote != local);
       CHECK(remote.parent_path().parent_path() == local.parent_path().parent_path());
     }
