@@ -2,6 +2,7 @@
 #include "platform/machine.h"
 
 #include "base/files.h"
+#include "base/surroundings.h"
 #include "base/text.h"
 #include "net/transport.h"
 #include "platform/host/host_executor.h"
@@ -57,8 +58,10 @@ std::string find_command_blocker(const plan::Node& node) {
 base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
                                                  const std::string& command,
                                                  base::nanoseconds timeout) {
-  const auto response =
-      TRY(run_machine_verb(node, {"maintain", command}, {.argv = {}, .timeout = timeout}));
+  base::Command options{.argv = {}, .timeout = timeout};
+  // On this host, the command keeps to the run's contexts, as a hook does.
+  if (!node.executor.is_remote()) options.environment = base::operator_command(command).environment;
+  const auto response = TRY(run_machine_verb(node, {"maintain", command}, options));
   return base::CommandResult{
       .status = static_cast<int>(TRY(base::parse_int(response.value("status")))),
       .output = base::join(response.values("output"), "\n")};

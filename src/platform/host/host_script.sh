@@ -824,11 +824,15 @@ verb_installed() {
 verb_maintain() {
   arg_command=$1
   [ "$0" = natsctl-job ] || { run_detached '' maintain "$@"; exit; }
-  if [ -z "$scope" ]; then set -- 0:0::0 "$(describe_login)"; else set -- "$login" "$(login_environment)"; fi
+  if [ -z "$scope" ] && is_root; then # root's own environment, which sudo may have reset
+    set -- 0:0::0 "$(unset LC_ALL && describe_login)"
+  else
+    set -- "$login" "$(login_environment)"
+  fi
   quote "$arg_command"
   # The output goes to a file, since a daemon that the command starts would keep a pipe open.
   run_operator_command "$@" 'at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
-    (cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c '"$quoted"') >&4 2>&1 5<&-
+    (cd && DEBIAN_FRONTEND=${DEBIAN_FRONTEND-noninteractive} exec flock -o . sh -c '"$quoted"') >&4 2>&1 5<&-
     echo "status $?"
     tail -n 15 <&5 | tail -c 100000 | sed "s/^/output /"'
 }

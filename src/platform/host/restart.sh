@@ -44,6 +44,8 @@ wait_for_job() { ! exists "$1/lock" || root inspect "$1/lock" unlocked; } # DIR
 run_in_job() {
   operation=$1 lock=$2 log=$3 text=$4$newline$script
   shift 4
+  # The job inherits this script's PATH and LC_ALL, which the operator's commands must not see.
+  [ -n "${natsctl_environment-}" ] || { quote "$(login_environment)" && text=natsctl_environment=$quoted$newline$text; }
   with_input "$text" root "$operation" "$scope" "$lock" "$log" sh -c 'script=$(cat); eval "$script"' natsctl-job "job${scope:+,user}" '' "$@"
 }
 

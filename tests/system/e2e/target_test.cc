@@ -100,6 +100,22 @@ TEST_SUITE("e2e: the target of a run") {
     CHECK(!resumed.has("token="));
   }
 
+  TEST_CASE("a --run command on this host has the run's contexts, and not natsctl's locale") {
+    e2e::Testbed testbed(e2e::quick());
+    testbed.up();
+    const support::ScopedVariable locale("LC_ALL", "");
+    const support::ScopedVariable engine("DOCKER_HOST", "");
+    const support::ScopedVariable context("DOCKER_CONTEXT", "");
+    const support::ScopedVariable config("DOCKER_CONFIG", testbed.path(""));
+    const auto selection = testbed.file("config.json", R"({"currentContext": "staging"})");
+    const auto command =
+        "echo $DOCKER_CONTEXT$LC_ALL >>" + testbed.path("ran").string() + "; : >" + selection;
+    const auto restarted =
+        testbed.natsctl({"restart", testbed.before(), "--yes", "--run", command});
+    CHECK_MESSAGE(restarted.exit_code == 0, restarted.text);
+    CHECK(base::read_or_empty(testbed.path("ran")) == "staging\nstaging\n");
+  }
+
   TEST_CASE_FIXTURE(KilledRunWithHook, "only a target of a newer natsctl is refused") {
     const auto stored = base::read_or_empty(target_file());
     REQUIRE(base::write_file(target_file(),
