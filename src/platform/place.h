@@ -41,8 +41,8 @@ std::string describe_move(const Place& earlier, const Place& now);
 // Returns four hex digits that show whether a text has changed, and are too few to reveal it.
 std::string short_fingerprint(const std::string& text);
 
-// A kubeconfig that keeps the kubectl of the operator's commands in one context, if it precedes their
-// own files in $KUBECONFIG. It has no users, and therefore no credentials.
+// A kubeconfig in JSON with one context and its cluster, to which the kubectl of the operator's
+// commands is kept. It has no users, and therefore no credentials.
 struct KubeContext {
   std::string name = {};    // empty if kubectl has no context
   std::string server = {};  // URL, without credentials
