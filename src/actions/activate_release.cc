@@ -3,6 +3,7 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/server.h"
 #include "release/complete_releases.h"
+#include "release/kept_binary.h"
 
 // activate-release and its recovery: selects the staged binary for the node's next start. Atomic.
 namespace actions {
@@ -28,17 +29,19 @@ base::Result<ActionStatus> probe_activation(Context& context) {
              : ActionStatus::no;
 }
 
+std::string version_before(const Context& context) {
+  const auto before = context.before.find(context.step.node);
+  return before == context.before.end() ? "" : before->second.version;
+}
+
 base::Result<void> stage_and_activate(Context& context) {
   const auto* node = TRY(require_step_node(context));
   auto* executor = TRY(executor_of(context, node->name));
   TRY(adopt(context, *node));
+  if (const auto previous = version_before(context); !previous.empty())
+    TRY(release::record_missing_checksum(*executor, *node, previous));
   TRY(release::stage(*executor, context.plan.release_of(*node), *node));
   return executor->activate(context.plan.release.version);
-}
-
-std::string version_before(const Context& context) {
-  const auto before = context.before.find(context.step.node);
-  return before == context.before.end() ? "" : before->second.version;
 }
 
 base::Result<void> activate_previous_release(Context& context) {
@@ -48,6 +51,7 @@ base::Result<void> activate_previous_release(Context& context) {
   if (version.empty())
     return base::Error(base::ErrorCode::not_found,
                        node->name + ": the previous version is unknown");
+  TRY(release::verify_kept_binary(*executor, *node, version));
   return executor->activate(version);
 }
 

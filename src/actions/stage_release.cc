@@ -22,8 +22,9 @@ namespace {
 std::vector<const plan::Node*> nodes_to_stage(const plan::Plan& plan, const playbook::Step& step) {
   if (const auto* node = plan.find(step.node)) return {node};
   std::vector<const plan::Node*> nodes;
-  for (const auto& node : plan.nodes)
-    nodes.push_back(&node);
+  for (const auto& node : plan.nodes) {
+    if (release::gets_release(plan, node)) nodes.push_back(&node);
+  }
   return nodes;
 }
 

@@ -11,6 +11,7 @@
 #include "platform/temp_node_neighbor.h"
 #include "platform/version_line.h"
 #include "release/binary_version.h"
+#include "release/kept_binary.h"
 
 #include <algorithm>
 #include <map>
@@ -50,7 +51,7 @@ using base::Result;
 std::vector<plan::Node*> nodes_with_release(plan::Plan& plan, ReleaseFor who) {
   std::vector<plan::Node*> nodes;
   for (auto& node : plan.nodes) {
-    if (who == ReleaseFor::all) nodes.push_back(&node);
+    if (who == ReleaseFor::all && gets_release(plan, node)) nodes.push_back(&node);
   }
   const auto& temp = plan.temp_node;
   if (temp && temp->use != plan::TempNode::Use::never && temp->binary.empty())
@@ -174,6 +175,14 @@ bool can_borrow_binary(const plan::Plan& plan,
          (plan.policy.playbook == "downgrade" && goes_back_from(version, plan));
 }
 
+// Returns whether the staged binary has been taken from the release's package.
+bool has_package(platform::Executor& executor, const plan::Release& release) {
+  const auto binary = executor.binary_path(release.version);
+  if (!binary) return false;
+  const auto package = executor.read_file(binary->parent_path() / "package");
+  return package && *package == release.package + "\n";
+}
+
 // The nodes of one platform.
 struct Download {
   std::vector<plan::Node*> nodes;
@@ -247,6 +256,10 @@ std::string running_version(const plan::Node& node, const cluster::Snapshot& now
   return info ? info->version : "";
 }
 
+bool gets_release(const plan::Plan& plan, const plan::Node& node) {
+  return plan.policy.playbook != "downgrade" || plan.is_selected(node.name);
+}
+
 bool is_complete(const plan::Release& release, const plan::Node& node) {
   return platform::traits_of(node.executor).uses_images
              ? !release.image.empty()
@@ -282,8 +295,15 @@ findings::Findings complete_releases(plan::Plan& plan,
     const auto package =
         plan.release.sha256.empty() ? executor.find_package(plan.release.version) : std::string();
     const auto image = name_with_variant(executor, *facts);
+    // The binary that ran before may be a custom build, and a rollback must not need the network.
+    const bool reuses_binary =
+        plan.is_member(node.name) && is_staged(*facts, plan.release.version) &&
+        (!package.empty() || goes_back_from(running_version(node, now), plan));
+    auto changed = reuses_binary ? check_kept_binary(executor, node, plan.release.version)
+                                 : findings::Findings();
 
     const std::lock_guard guard(mutex);
+    findings::append(found, std::move(changed));
     auto& own = *incomplete.at(node.name);
     if (platform::traits_of(node.executor).uses_images) {
       complete_image(own, plan.release, image, found);
@@ -293,14 +313,12 @@ findings::Findings complete_releases(plan::Plan& plan,
       own.release.emplace(plan.release).package = package;
       return;
     }
-    // The binary that ran before may be a custom build, and a rollback must not need the network.
-    if (plan.is_member(node.name) && is_staged(*facts, plan.release.version) &&
-        goes_back_from(running_version(node, now), plan))
-      return;
+    if (reuses_binary) return;
     auto& download = downloads[{facts->os, facts->arch}];
     download.nodes.push_back(&own);
     download.is_needed |= !plan.release.sha256.empty() || !is_staged(*facts, plan.release.version);
   });
+  std::ranges::stable_sort(found, {}, &findings::Finding::subject);
 
   for (auto& [name, node] : incomplete) {
     if (!platform::traits_of(node->executor).inherits_release) continue;
@@ -321,8 +339,18 @@ findings::Findings complete_releases(plan::Plan& plan,
 Result<void> stage(platform::Executor& executor,
                    const plan::Release& release,
                    const plan::Node& node) {
-  if (!is_complete(release, node) && find_staged(executor, release, node)) return {};
-  return executor.stage(release);
+  const auto& version = release.version;
+  // Only a binary from this machine replaces a kept one that has changed.
+  if (release.binary.empty() && release.image.empty() && executor.binary_path(version)) {
+    TRY(verify_kept_binary(executor, node, version));
+    if (!is_complete(release, node) &&
+        (release.sha256.empty() || find_staged(executor, release, node)))
+      return {};
+    if (!release.package.empty() && !has_package(executor, release))
+      TRY(erase_checksum(executor, node, version));
+  }
+  TRY(executor.stage(release));
+  return record_checksum(executor, node, version, release.sha256);
 }
 
 std::optional<plan::fs::path> find_staged(platform::Executor& executor,
@@ -331,11 +359,10 @@ std::optional<plan::fs::path> find_staged(platform::Executor& executor,
   const auto binary = executor.binary_path(release.version);
   if (!binary) return std::nullopt;
   if (platform::traits_of(node.executor).uses_images) return *binary;
-  if (!release.package.empty()) {
-    const auto package = executor.read_file(binary->parent_path() / "package");
-    return package && *package == release.package + "\n" ? std::optional(*binary) : std::nullopt;
-  }
-  if (release.sha256.empty() && release.binary.empty()) return *binary;
+  if (!release.package.empty() && !has_package(executor, release)) return std::nullopt;
+  if (!release.package.empty() || (release.sha256.empty() && release.binary.empty()))
+    return verify_kept_binary(executor, node, release.version) ? std::optional(*binary)
+                                                               : std::nullopt;
   const auto expected = release.sha256.empty() ? base::sha256_of_file(release.binary)
                                                : Result<std::string>(release.sha256);
   const auto found = executor.run({{"sh", "-c", R"(sha256sum <"$0")", binary->string()}});

@@ -57,12 +57,17 @@ base::Result<std::string> stage_temp_node(const plan::Plan& plan,
 // no monitoring port and no sample is asked on its client port.
 std::string running_version(const plan::Node& node, const cluster::Snapshot& now);
 
+// Returns whether the plan's release is staged on the member. A downgrade leaves the hosts of the servers
+// that it does not select as they are.
+bool gets_release(const plan::Plan& plan, const plan::Node& node);
+
 // Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);
 
 // Makes a release available on the node without activating it. If `release` specifies no binary,
 // package or image, that version must already be installed on the node. This is the case if the
-// node is running that version, or if an upgrade is being resumed offline.
+// node is running that version, or if an upgrade is being resumed offline. Records the checksum of a new
+// binary, and verifies that of a kept one (kept_binary.h).
 base::Result<void> stage(platform::Executor& executor,
                          const plan::Release& release,
                          const plan::Node& node);

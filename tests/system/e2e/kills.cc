@@ -58,6 +58,7 @@ std::string kept_by_natsctl(const TestbedOptions& options) {
       const auto dir = node + "/releases/" + release.version;
       lines.push_back(dir);
       lines.push_back(dir + "/nats-server");
+      lines.push_back(dir + "/sha256");
     }
   }
   std::sort(lines.begin(), lines.end());

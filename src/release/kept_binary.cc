@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "release/kept_binary.h"
+
+#include "base/printable.h"
+#include "base/text.h"
+#include "platform/platform.h"
+#include "platform/version_line.h"
+
+#include <fmt/format.h>
+
+namespace release {
+
+const findings::Kind kKeptBinaryChanged(
+    {.id = "kept-binary-changed",
+     .severity = findings::Severity::error,
+     .why = "The server would start a binary that natsctl has not checked against its config and "
+            "its data.",
+     .explanation =
+         "natsctl records the SHA-256 of each binary that it keeps in `executor.dir`, and compares "
+         "it before that binary is selected again. A binary that an older natsctl has kept has no "
+         "checksum, and must report its version instead.\n\nFind out who has replaced the file. "
+         "`natsctl rollback CLUSTER --binary FILE` installs a copy that you trust. If you delete "
+         "the binary's directory, `natsctl rollback CLUSTER` uses the official release."});
+
+namespace {
+
+constexpr std::size_t kMaxBytesOfChecksum = 71;  // "sha256:" and 64 digits
+
+plan::fs::path kept_directory(const plan::Node& node, const std::string& version) {
+  return node.executor.dir / "releases" / version;
+}
+
+plan::fs::path checksum_file(const plan::Node& node, const std::string& version) {
+  return kept_directory(node, version) / "sha256";
+}
+
+bool keeps_binaries(const plan::Node& node) {
+  return !platform::traits_of(node.executor).uses_images;
+}
+
+// Returns an empty string if there is none.
+base::Result<std::string> read_checksum(platform::Executor& executor,
+                                        const plan::Node& node,
+                                        const std::string& version) {
+  const auto text = executor.read_file(checksum_file(node, version));
+  if (text) return std::string(base::trim(*text));
+  if (text.error().code != base::ErrorCode::not_found) return text.error();
+  return std::string();
+}
+
+// Returns how the binary differs from what natsctl has kept, or an empty string.
+base::Result<std::string> find_binary_difference(platform::Executor& executor,
+                                                 const plan::Node& node,
+                                                 const std::string& version) {
+  if (!keeps_binaries(node)) return std::string();
+  const auto recorded = TRY(read_checksum(executor, node, version));
+  const auto actual = executor.digest(version);
+  if (actual == recorded) return std::string();
+  const auto binary = TRY(executor.binary_path(version));
+  if (actual.empty())
+    return base::Error(base::ErrorCode::io, "cannot compute the checksum of " + binary.string());
+  if (!recorded.empty())
+    return fmt::format("has the checksum {}, but natsctl recorded {}",
+                       actual,
+                       base::shortened(base::printable_line(recorded), kMaxBytesOfChecksum));
+
+  base::Command command{{binary.string(), "-v"}, std::chrono::seconds(10)};
+  command.as_server = true;
+  const auto reported = platform::parse_version_output(TRY(executor.run(command)).output);
+  return reported.empty() || reported == version
+             ? std::string()
+             : "reports version " + base::printable_line(reported);
+}
+
+}  // namespace
+
+base::Result<void> record_checksum(platform::Executor& executor,
+                                   const plan::Node& node,
+                                   const std::string& version,
+                                   const std::string& sha256) {
+  if (!keeps_binaries(node)) return {};
+  const auto recorded = TRY(read_checksum(executor, node, version));
+  if (!sha256.empty() && recorded == "sha256:" + sha256) return {};
+  const auto actual = executor.digest(version);
+  if (actual == recorded) return {};
+  const auto file = checksum_file(node, version);
+  return actual.empty() ? executor.remove_file(file)
+                        : executor.write_file(file, actual + "\n", false);
+}
+
+base::Result<void> record_missing_checksum(platform::Executor& executor,
+                                           const plan::Node& node,
+                                           const std::string& version) {
+  if (!keeps_binaries(node) || !TRY(read_checksum(executor, node, version)).empty() ||
+      !verify_kept_binary(executor, node, version))
+    return {};
+  return record_checksum(executor, node, version);
+}
+
+base::Result<void> erase_checksum(platform::Executor& executor,
+                                  const plan::Node& node,
+                                  const std::string& version) {
+  if (!keeps_binaries(node) || TRY(read_checksum(executor, node, version)).empty()) return {};
+  return executor.remove_file(checksum_file(node, version));
+}
+
+base::Result<void> verify_kept_binary(platform::Executor& executor,
+                                      const plan::Node& node,
+                                      const std::string& version) {
+  const auto difference = TRY(find_binary_difference(executor, node, version));
+  if (difference.empty()) return {};
+  return base::Error(base::ErrorCode::refused,
+                     fmt::format("the binary in {} {}; put the original back",
+                                 kept_directory(node, version).string(),
+                                 difference));
+}
+
+findings::Findings check_kept_binary(platform::Executor& executor,
+                                     const plan::Node& node,
+                                     const std::string& version) {
+  const auto difference = find_binary_difference(executor, node, version);
+  if (!difference || difference->empty()) return {};
+  return {kKeptBinaryChanged.at(
+      node.name,
+      fmt::format("The binary in {} {}.", kept_directory(node, version).string(), *difference),
+      "Put the original back, or install a copy with `natsctl rollback CLUSTER --binary FILE`.")};
+}
+
+}  // namespace release
