@@ -6,6 +6,7 @@
 #include "actions/common/server.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "checks/later_changes.h"
 #include "cluster/client_library.h"
 #include "config/config_files.h"
 #include "config/read_config.h"
@@ -85,8 +86,10 @@ Result<void> change_files(Context& context,
       context, members_of_step(context), [&](const auto& node, auto& executor) -> Result<void> {
         const auto config = TRY(config::read_server_config(node, source));
         if (config.new_files().empty() && operation != platform::FileOperation::keep) return {};
-        return executor.change_files(
-            operation, config::make_file_change(source_of_run(context).change, config, source));
+        const auto change = config::make_file_change(source_of_run(context).change, config, source);
+        TRY(executor.change_files(operation, change));
+        if (operation != platform::FileOperation::keep) return {};
+        return checks::record_installed_files(executor, node, change.id, change.files);
       });
 }
 

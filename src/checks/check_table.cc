@@ -6,6 +6,7 @@
 #include "checks/config_checks.h"
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
+#include "checks/later_changes.h"
 #include "checks/version_checks.h"
 #include "cluster/offline_peers.h"
 #include "gates/unhealthy_assets.h"
@@ -99,6 +100,7 @@ const std::vector<Check>& check_table() {
        live_cluster,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_new_files, live_cluster, {before_run, before_reload}},
+      {check_restored_files, live_cluster, {before_node}},
       {check_directories, live_cluster, {before_run, before_reload}},
       {check_resources, live_cluster, {before_run, before_reload, before_recovery_restart}},
 
@@ -199,9 +201,25 @@ struct CheckRequest {
   const cluster::Baseline& before;
 };
 
+// A rollback restores no file of a server that it skips.
+config::ServerConfigs read_next_configs(const CheckRequest& request) {
+  const auto source = playbook::file_source_of(request.steps);
+  auto configs = config::read_server_configs(request.nodes, source);
+  if (source.restores.empty()) return configs;
+  const auto& steps = request.steps.list;
+  const auto backup = std::ranges::find(steps, "keep-config", &playbook::Step::action);
+  auto skipped = request.nodes;
+  std::erase_if(skipped, [&](const plan::Node* node) {
+    return backup != steps.end() &&
+           std::ranges::contains(playbook::nodes_of_step(*backup), node->name);
+  });
+  for (auto& [name, config] : config::read_server_configs(skipped))
+    configs.insert_or_assign(name, std::move(config));
+  return configs;
+}
+
 findings::Findings check_live_cluster(const CheckRequest& request, const LiveCluster& live) {
-  const auto configs =
-      config::read_server_configs(request.nodes, playbook::file_source_of(request.steps));
+  const auto configs = read_next_configs(request);
   const auto hosts = inspect_hosts(request.nodes, live.executors);
   return run_checks({.phase = request.phase,
                      .plan = request.plan,
