@@ -12,6 +12,7 @@
 #include "playbook/reload.h"
 #include "playbook/repair.h"
 #include "playbook/replacement.h"
+#include "run/history_entry.h"
 
 #include <map>
 #include <memory>
@@ -54,11 +55,11 @@ struct PlanSource {
 
   // The following fields are set internally, not from the command line.
   discover::Purpose purpose = discover::Purpose::change;
-  std::vector<std::string> backed_up = {};  // the nodes whose files a rollback restores
-  std::optional<plan::Plan> of_run = {};    // plan of the run to undo; bypasses plan loading
-  std::shared_ptr<Target> target = {};      // of that run
-  std::optional<plan::Plan> recorded = {};  // replaces the discovery of a short plan
-  bool needs_release = false;               // a missing target version is an error
+  std::optional<run::HistoryEntry> undoes = {};  // the change that a rollback undoes
+  std::optional<plan::Plan> of_run = {};         // plan of the run to undo; bypasses plan loading
+  std::shared_ptr<Target> target = {};           // of that run
+  std::optional<plan::Plan> recorded = {};       // replaces the discovery of a short plan
+  bool needs_release = false;                    // a missing target version is an error
 
   bool is_file() const;  // also true for a pipe
   bool is_pipe() const;

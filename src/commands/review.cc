@@ -18,6 +18,7 @@
 #include "commands/operations/operation.h"
 #include "commands/partial_upgrade.h"
 #include "commands/release_advice.h"
+#include "commands/rollback_review.h"
 #include "commands/unfinished_run.h"
 #include "commands/unmatched_names.h"
 #include "config/authentication_cost.h"
@@ -472,6 +473,7 @@ Review review_cluster(const Session& session,
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   add_findings_of_path(review);
   findings::append(review.findings, check_partial_upgrade(review));
+  findings::append(review.findings, check_rollback_run(session, review));
   findings::append(review.findings, to_findings(session.missing));
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt

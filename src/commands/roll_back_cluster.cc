@@ -3,12 +3,16 @@
 
 #include "commands/check.h"
 #include "commands/history.h"
+#include "commands/release_path.h"
 #include "commands/rollback_goal.h"
 #include "commands/unfinished_run.h"
 #include "commands/upgrade.h"
 #include "output/console.h"
 #include "output/history_text.h"
+#include "platform/platform.h"
 #include "playbook/playbook.h"
+#include "run/change_of_run.h"
+#include "run/next_steps.h"
 
 #include <algorithm>
 
@@ -16,34 +20,88 @@ namespace commands {
 
 namespace {
 
+RunningVersions fetch_running_versions(const Session& session) {
+  const auto now = session.poller->fetch();
+  RunningVersions running;
+  for (const auto& node : session.plan.nodes)
+    running[node.name] = release::running_version(node, now);
+  return running;
+}
+
 // Completes `source` from the cluster's history. Returns an exit code.
 int aim_at_previous_state(const Settings& settings, PlanSource& source) {
   const auto [session, exit_code, history] = open_history(settings, source);
   if (!session) return exit_code;
-  const auto now = session->poller->fetch();
-  std::map<std::string, std::string> running;
-  for (const auto& node : session->plan.nodes)
-    running[node.name] = release::running_version(node, now);
-
-  const auto goal =
-      find_rollback_goal(history.entries, read_unfinished_run(*session).record, running);
+  const auto running = fetch_running_versions(*session);
+  const auto goal = find_rollback_goal(session->plan,
+                                       history,
+                                       read_unfinished_run(*session).record,
+                                       running,
+                                       session->clock->wall());
   if (!goal) return output::fail(settings.output, run::Reason::not_ready, goal.error().what);
-  if (goal->change) {
-    output::print_error("last change: " + output::describe_history_entry(*goal->change) + " (" +
-                        goal->change->result + ")");
-  }
-  if (goal->config_backup.empty()) {
-    source.to = goal->version;
-    if (goal->is_upgrade) source.playbook = playbook::kUpgrade;
+  output::print_error("last change: " + output::describe_history_entry(goal->change) + " (" +
+                      goal->change.result + ")");
+  source.undoes = goal->change;
+  if (goal->version.empty()) {
+    source.playbook = playbook::kReload;
+    source.files.restores = goal->change.config_backup;
     return run::kSuccess;
   }
-  source.playbook = playbook::kReload;
-  source.files.restores = goal->config_backup;
-  source.backed_up = goal->backed_up;
+  source.to = goal->version;
+  source.only = goal->only;
+  if (goal->is_upgrade) source.playbook = playbook::kUpgrade;
   return run::kSuccess;
 }
 
+// Returns whether the member runs a version that the run has neither found nor selected.
+bool is_changed_by_others(const Session& session,
+                          const run::RunState& state,
+                          const plan::Node& node,
+                          const std::string& running) {
+  const auto before = state.version_before(node.name);
+  if (running.empty() || before.empty() || running == before) return false;
+  if (running != state.release) return true;
+  if (state.phase_of(node.name) != run::NodePhase::pending || platform::uses_pod_template(node))
+    return false;
+  // A server that shares its binary with an upgraded one runs natsctl's release.
+  const auto facts = session.executors.at(node.name)->facts();
+  return facts && facts->running && facts->running->release != state.release;
+}
+
 }  // namespace
+
+std::optional<PlanSource> undo_after_other_change(const Session& session,
+                                                  const run::RunState& state) {
+  const auto running = fetch_running_versions(session);
+  if (std::ranges::none_of(session.plan.nodes, [&](const plan::Node& node) {
+        return is_changed_by_others(session, state, node, running.at(node.name));
+      }))
+    return std::nullopt;
+
+  auto change = run::change_of(state, state.reason.value_or(run::Reason::interrupted));
+  // Like the run's own rollback, this one also undoes a run that was itself a rollback.
+  change.command = playbook::kUpgrade;
+  change.servers = run::nodes_to_roll_back(state);
+  change.from.clear();
+  for (const auto& node : change.servers) {
+    if (!std::ranges::contains(change.from, state.version_before(node)))
+      change.from.push_back(state.version_before(node));
+  }
+  const auto goal = goal_before_upgrade(session.plan, change, running);
+  if (!goal) return std::nullopt;
+
+  auto plan = with_release(session.plan,
+                           {.version = goal->version,
+                            .binary = {},
+                            .sha256 = {},
+                            .mirror = session.plan.release.mirror});
+  plan.only = goal->only;
+  plan.policy.playbook = goal->is_upgrade ? playbook::kUpgrade : "downgrade";
+  return PlanSource{.to = goal->version,
+                    .playbook = plan.policy.playbook,
+                    .undoes = std::move(change),
+                    .of_run = std::move(plan)};
+}
 
 int roll_back_cluster(const Settings& settings,
                       const PlanSource& cluster,

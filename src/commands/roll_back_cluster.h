@@ -3,6 +3,10 @@
 
 #include "commands/control.h"
 #include "commands/plan_source.h"
+#include "commands/session.h"
+#include "run/run_state.h"
+
+#include <optional>
 
 namespace commands {
 
@@ -13,5 +17,10 @@ namespace commands {
 int roll_back_cluster(const Settings& settings,
                       const PlanSource& cluster,
                       const ControlOptions& options);
+
+// Returns the source of a new run that undoes `state`, if a server's version has been changed outside
+// that run. The run's own rollback would refuse, or would change a server that it has not touched.
+std::optional<PlanSource> undo_after_other_change(const Session& session,
+                                                  const run::RunState& state);
 
 }  // namespace commands

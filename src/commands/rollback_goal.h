@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "run/history_entry.h"
+#include "plan/plan.h"
+#include "run/cluster_history.h"
 #include "run/run_record.h"
 
 #include <map>
@@ -9,23 +10,35 @@
 #include <string>
 #include <vector>
 
-// Decides what `natsctl rollback CLUSTER` restores. No I/O.
+// Decides what a rollback restores if it is a new run, and on which servers. No I/O.
 namespace commands {
 
-// Either a version or a config backup. Both are valid as part of a file name.
+// The version of each member, which is empty if it does not respond.
+using RunningVersions = std::map<std::string, std::string>;
+
 struct RollbackGoal {
+  run::HistoryEntry change = {};
+  // Empty to restore the change's config backup. Either is valid as part of a file name.
   std::string version = {};
-  bool is_upgrade = false;  // the rollback undoes a downgrade
-  std::string config_backup = {};
-  std::vector<std::string> backed_up = {};       // the members that must have that backup
-  std::optional<run::HistoryEntry> change = {};  // absent if only the run record is known
+  bool is_upgrade = false;             // the rollback undoes a downgrade
+  std::vector<std::string> only = {};  // the members that get `version`; empty means all
 };
 
+// Returns whether a history entry's config backup is valid, and therefore safe as part of a path.
+bool is_backup_id(const std::string& text);
+
+// Returns the goal for undoing a change of version, on the servers that it touched.
+base::Result<RollbackGoal> goal_before_upgrade(const plan::Plan& plan,
+                                               const run::HistoryEntry& change,
+                                               const RunningVersions& running);
+
 // Returns the state before the last change of version or config. If that change is a rollback, returns
-// its goal, so repeating the command never goes further back, or forward again. `running` has the
-// version of each member, which is empty if it does not respond. Errors include the remedy.
-base::Result<RollbackGoal> find_rollback_goal(const std::vector<run::HistoryEntry>& history,
+// its goal, so repeating the command never goes further back, or forward again. Errors include the
+// remedy.
+base::Result<RollbackGoal> find_rollback_goal(const plan::Plan& plan,
+                                              const run::ClusterHistory& history,
                                               const std::optional<run::RunRecord>& unfinished,
-                                              const std::map<std::string, std::string>& running);
+                                              const RunningVersions& running,
+                                              base::WallTime now);
 
 }  // namespace commands

@@ -697,13 +697,14 @@ incompatibilities:
 
   - id: advisory-added
     severity: risk
-    why: The upgrade would open a vulnerability that the cluster does not have today.
+    why: This version would open a vulnerability that the cluster does not have today.
     remedy: Use the latest patch of the target series.
     explanation: >-
       Security fixes go into several series at once, so an early patch of a newer series can lack a fix
       that a late patch of an older series has. Only high and critical advisories raise this risk.
-      `natsctl explain` with an advisory's ID shows the affected and the fixed versions. A downgrade or a
-      rollback is a deliberate return, so its overview only counts the advisories that it adds.
+      `natsctl explain` with an advisory's ID shows the affected and the fixed versions. A rollback raises
+      this risk too, unless natsctl can prove that each server has run that version. The proof is the run's
+      journal, or else the server's own history together with the binary or image that it has kept.
     source: the advisories in natsctl's rules.yaml, and in the file of --advisories
     rules:
       - kind: upgrade

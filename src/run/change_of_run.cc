@@ -34,9 +34,21 @@ std::string command_of_change(const RunState& state, const HistoryEntry::Texts& 
   return goes_back || change == playbook::ReleaseChange::downgrade ? "downgrade" : "upgrade";
 }
 
+// Scaling a server's streams does not change the server.
+bool has_touched_server(const RunState& state, const std::string& node) {
+  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
+    const bool concerns_node =
+        step.node == node || (step.action == playbook::kReloadConfig &&
+                              std::ranges::contains(playbook::nodes_of_step(step), node));
+    return concerns_node && state.ever_touched.contains(step.id) && step.type().changes() &&
+           !step.type().changes_replicas();
+  });
+}
+
 }  // namespace
 
-HistoryEntry change_of(const RunState& state) {
+HistoryEntry change_of(const RunState& state, std::optional<Reason> result) {
+  if (!result) result = state.reason;
   auto entry = state.handover.value_or(HistoryEntry{.started = state.started});
   const auto members = playbook::members_of(state.steps);
   for (const auto& node : members) {
@@ -48,12 +60,17 @@ HistoryEntry change_of(const RunState& state) {
   entry.cluster = state.cluster;
   entry.updated = state.ended;
   entry.to = state.release;
-  entry.result = state.reason ? id_of(*state.reason) : kUnfinishedResult;
+  entry.result = result ? id_of(*result) : kUnfinishedResult;
 
   const auto files = playbook::file_source_of(state.steps);
   if (!files.empty()) entry.config_backup = files.path.empty() ? files.restores : files.change;
   const auto* backup = state.find_action("keep-config");
-  add_missing(entry.servers, backup == nullptr ? members : playbook::nodes_of_step(*backup));
+  auto servers = backup == nullptr ? members : playbook::nodes_of_step(*backup);
+  // Whoever finishes a rollback needs the servers that it has not reached.
+  if (result && result != Reason::succeeded && entry.command != kRollbackCommand &&
+      playbook::operation_of(state.steps).is_rolling)
+    std::erase_if(servers, [&](const auto& node) { return !has_touched_server(state, node); });
+  add_missing(entry.servers, servers);
   add_missing(entry.runs, {state.run});
   add_missing(entry.digests, state.digests);
   add_missing(entry.operators, state.operators);

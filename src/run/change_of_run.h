@@ -9,7 +9,9 @@
 namespace run {
 
 // Includes the part of the change that other runs have made (RunState::handover).
-HistoryEntry change_of(const RunState& state);
+// While the run is active, its servers are all that it may change. Once it has stopped, or is about to
+// stop with `result`, they are those that it has touched.
+HistoryEntry change_of(const RunState& state, std::optional<Reason> result = {});
 
 // Returns whether the run belongs in the history: it has begun to change a member or its data, or has
 // taken over a run that had.

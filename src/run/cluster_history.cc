@@ -4,6 +4,7 @@
 #include "base/lease_check.h"
 #include "base/text.h"
 #include "platform/for_each_node_parallel.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 #include <functional>
@@ -69,20 +70,95 @@ base::Result<void> change_history(platform::RecordStore& store,
 }
 
 // A server that was down has an earlier state of the change. The clocks of two operators may differ.
+bool is_earlier_state(const HistoryEntry& one, const HistoryEntry& other) {
+  return std::pair(one.runs.size(), one.updated) < std::pair(other.runs.size(), other.updated);
+}
+
+// Copies that contradict each other result in several entries.
 void merge_into(std::vector<HistoryEntry>& entries, const HistoryEntry& entry) {
   const auto same =
-      std::ranges::find_if(entries, [&](const auto& one) { return one.is_same_change(entry); });
+      std::ranges::find_if(entries, [&](const auto& one) { return is_same_claim(one, entry); });
   if (same == entries.end()) return entries.push_back(entry);
-  if (std::pair(same->runs.size(), same->updated) < std::pair(entry.runs.size(), entry.updated))
-    *same = entry;
+  if (is_earlier_state(*same, entry)) *same = entry;
 }
 
 }  // namespace
 
-const HistoryEntry* ClusterHistory::find_run(const std::string& run) const {
-  const auto found = std::ranges::find_if(
-      entries, [&](const auto& entry) { return std::ranges::contains(entry.runs, run); });
+bool is_same_claim(const HistoryEntry& one, const HistoryEntry& other) {
+  return one.is_same_change(other) && one.command == other.command && one.from == other.from &&
+         one.to == other.to && one.config_backup == other.config_backup;
+}
+
+bool changes_config(const HistoryEntry& entry) {
+  return entry.command == playbook::kReload || !entry.config_backup.empty();
+}
+
+const HistoryEntry* HistoryCopy::find(const HistoryEntry& claim) const {
+  const auto found =
+      std::ranges::find_if(entries, [&](const auto& entry) { return is_same_claim(entry, claim); });
   return found == entries.end() ? nullptr : &*found;
+}
+
+const HistoryCopy* ClusterHistory::copy_of(const std::string& member) const {
+  const auto found = std::ranges::find_if(
+      copies, [&](const auto& copy) { return std::ranges::contains(copy.members, member); });
+  return found == copies.end() ? nullptr : &*found;
+}
+
+bool ClusterHistory::is_confirmed(const HistoryEntry& claim) const {
+  const auto count =
+      std::ranges::count_if(copies, [&](const auto& copy) { return copy.find(claim) != nullptr; });
+  return count >= (copies.size() == 1 ? 1 : 2);
+}
+
+HistoryEntry ClusterHistory::merge(const HistoryEntry& claim) const {
+  auto merged = claim;
+  for (const auto& copy : copies) {
+    if (const auto* own = copy.find(claim); own != nullptr && is_earlier_state(merged, *own))
+      merged = *own;
+  }
+  for (const auto& copy : copies) {
+    const auto* own = copy.find(claim);
+    if (own == nullptr) continue;
+    for (const auto& member : copy.members) {
+      if (!std::ranges::contains(own->servers, member))
+        std::erase(merged.servers, member);
+      else if (!std::ranges::contains(merged.servers, member))
+        merged.servers.push_back(member);
+    }
+  }
+  return merged;
+}
+
+std::optional<HistoryEntry> ClusterHistory::find_run(const std::string& run) const {
+  const auto has_run = [&](const auto& entry) { return std::ranges::contains(entry.runs, run); };
+  // A copy must not attach the run to another change either.
+  for (const auto& copy : copies) {
+    const auto own = std::ranges::find_if(copy.entries, has_run);
+    if (own == copy.entries.end()) continue;
+    const auto count = std::ranges::count_if(copies, [&](const HistoryCopy& other) {
+      const auto* same = other.find(*own);
+      return same != nullptr && has_run(*same);
+    });
+    if (count > 1 || copies.size() == 1) return merge(*own);
+  }
+  return std::nullopt;
+}
+
+std::vector<HistoryEntry> ClusterHistory::changes_after(const HistoryEntry& change,
+                                                        const std::string& member) const {
+  const auto* copy = copy_of(member);
+  if (copy == nullptr) return {};
+  const auto& all = copy->entries;
+  const auto own =
+      std::ranges::find_if(all, [&](const auto& entry) { return entry.is_same_change(change); });
+  std::vector<HistoryEntry> later;
+  for (auto entry = all.begin(); entry != all.end(); ++entry) {
+    // If the change is no longer listed, only the clocks can tell.
+    const bool is_later = own == all.end() ? entry->started > change.started : entry > own;
+    if (is_later && std::ranges::contains(entry->servers, member)) later.push_back(*entry);
+  }
+  return later;
 }
 
 std::string with_history_entry(const std::string& document, const HistoryEntry& entry) {
@@ -127,13 +203,20 @@ base::Result<ClusterHistory> read_history(const plan::Plan& plan, platform::Exec
   std::set<std::string> problems;
   for (const auto& [node, error] : errors)
     problems.insert(node + ": " + error.what);
-  for (const auto& [store, document] : documents) {
-    for (const auto& line : parse_history(document)) {
+  std::map<std::string, HistoryCopy> copies;  // by store
+  for (const auto& node : plan.nodes) {
+    if (const auto* store = executors.at(node.name)->history())
+      copies[store->name()].members.push_back(node.name);
+  }
+  for (auto& [store, copy] : copies) {
+    copy.is_readable = documents.contains(store);
+    for (const auto& line : parse_history(documents[store])) {
       if (line.entry)
-        merge_into(history.entries, *line.entry);
+        merge_into(history.entries, copy.entries.emplace_back(*line.entry));
       else
         problems.insert(store + ": " + line.entry.error().what);
     }
+    history.copies.push_back(std::move(copy));
   }
   std::ranges::stable_sort(history.entries, {}, &HistoryEntry::updated);
   history.problems.assign(problems.begin(), problems.end());

@@ -5,6 +5,7 @@
 #include "run/history_entry.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,13 +20,44 @@ inline constexpr std::size_t kMaxHistoryEntries = 20;
 inline constexpr std::size_t kMaxHistoryBytes =
     40'000;  // Kubernetes has 256 kB for all annotations
 
+// The history in one store.
+struct HistoryCopy {
+  std::vector<std::string> members = {};   // the Pods of a StatefulSet share a store
+  std::vector<HistoryEntry> entries = {};  // in the order in which they were last written
+  bool is_readable = false;
+
+  const HistoryEntry* find(const HistoryEntry& claim) const;  // see is_same_claim(); may be nullptr
+};
+
+// Whoever controls a server can write its copy. `entries` is therefore only for display, and the
+// functions take from no copy what it says about the servers of another (invariant I47).
 struct ClusterHistory {
   std::vector<HistoryEntry> entries = {};  // the most recently updated one is last
   std::vector<std::string> problems =
       {};  // why it may be incomplete: "h1:4222: an entry is invalid"
+  std::vector<HistoryCopy> copies = {};
 
-  const HistoryEntry* find_run(const std::string& run) const;  // nullptr if no entry has that run
+  const HistoryCopy* copy_of(const std::string& member) const;  // nullptr if it has no store
+
+  // Returns whether two copies make this claim, or the only one does.
+  bool is_confirmed(const HistoryEntry& claim) const;
+
+  // Returns the latest state of the claim. Each copy that has it says whether its own servers were touched.
+  HistoryEntry merge(const HistoryEntry& claim) const;
+
+  // Returns the confirmed entry that has this run, if any.
+  std::optional<HistoryEntry> find_run(const std::string& run) const;
+
+  // Returns the entries that follow `change` in the member's own copy, and have touched that member.
+  std::vector<HistoryEntry> changes_after(const HistoryEntry& change,
+                                          const std::string& member) const;
 };
+
+// Returns whether both describe one change, with the same versions and the same config backup.
+bool is_same_claim(const HistoryEntry& one, const HistoryEntry& other);
+
+// Returns whether the entry is that of a reload, or of the rollback of one.
+bool changes_config(const HistoryEntry& entry);
 
 // Merges the copies of all members. Fails only if none can be read.
 base::Result<ClusterHistory> read_history(const plan::Plan& plan, platform::Executors& executors);

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxBytesOfEntryText = 100;
 constexpr std::size_t kMaxItemsOfEntryList = 16;
+constexpr std::size_t kMaxBytesOfServerList = 8000;
 
 std::string bounded_text(const std::string& text) {
   return base::shortened(base::printable_line(text), kMaxBytesOfEntryText);
@@ -24,6 +25,16 @@ HistoryEntry::Texts bounded_list(HistoryEntry::Texts list) {
   }
   std::ranges::transform(list, list.begin(), bounded_text);
   return list;
+}
+
+// A rollback needs the name of every server, so only their total size is limited.
+HistoryEntry::Texts bounded_servers(HistoryEntry::Texts list) {
+  constexpr std::size_t kBytesOfPunctuation = 3;
+  std::ranges::transform(list, list.begin(), bounded_text);
+  std::size_t bytes = 0;
+  for (const auto& name : list)
+    bytes += name.size() + kBytesOfPunctuation;
+  return bytes <= kMaxBytesOfServerList ? std::move(list) : bounded_list(std::move(list));
 }
 
 }  // namespace
@@ -42,7 +53,7 @@ base::Json to_json(const HistoryEntry& entry) {
                              {"from", bounded_list(entry.from)},
                              {"to", bounded_text(entry.to)},
                              {"digests", bounded_list(entry.digests)},
-                             {"servers", bounded_list(entry.servers)},
+                             {"servers", bounded_servers(entry.servers)},
                              {"config_backup", bounded_text(entry.config_backup)},
                              {"operators", bounded_list(entry.operators)},
                              {"approvers", bounded_list(entry.approvers)},
@@ -69,7 +80,7 @@ base::Result<HistoryEntry> history_entry_from_json(const base::Json& json) {
                       .from = list("from"),
                       .to = text("to"),
                       .digests = list("digests"),
-                      .servers = list("servers"),
+                      .servers = bounded_servers(json["servers"].texts()),
                       .config_backup = text("config_backup"),
                       .operators = list("operators"),
                       .approvers = list("approvers"),

@@ -11,9 +11,9 @@
 // One change in the history that is stored with the servers (cluster_history.h). It contains no
 // secret, path, image name or command to run.
 //
-// An entry is untrusted, because anyone who controls a server can write it. At most, it can make
-// `natsctl rollback CLUSTER` propose another version, or another config backup of that cluster. The
-// preflight checks and the confirmation prompt apply to both. No I/O.
+// An entry is untrusted, because anyone who controls a server can write it. `natsctl rollback CLUSTER`
+// therefore follows only a change on which the servers agree (last_change.h). The preflight checks and
+// the confirmation prompt still apply. No I/O.
 namespace run {
 
 inline constexpr std::int64_t kHistoryFormat = 1;

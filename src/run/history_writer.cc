@@ -67,10 +67,10 @@ void HistoryWriter::collect_facts() {
   HistoryExtended facts{.digests = find_new_digests()};
   if (state.predecessor && !state.handover && !std::exchange(has_sought_predecessor_, true)) {
     const auto history = read_history(context_.plan, context_.lease_executors);
-    const auto* earlier = history ? history->find_run(state.predecessor->run) : nullptr;
-    if (earlier != nullptr && continues_change(state, *earlier)) {
+    const auto earlier = history ? history->find_run(state.predecessor->run) : std::nullopt;
+    if (earlier && continues_change(state, *earlier)) {
       facts.handover = *earlier;
-    } else if (earlier != nullptr) {
+    } else if (earlier) {
       superseded_ = *earlier;
       superseded_->result = id_of(Reason::superseded);
     }
@@ -82,9 +82,8 @@ std::string HistoryWriter::write(std::optional<Reason> result,
                                  const std::vector<std::string>& skipped) {
   std::vector<HistoryEntry> entries;
   if (superseded_) entries.push_back(*superseded_);
-  auto& own = entries.emplace_back(change_of(recorder_.state()));
-  own.updated = context_.clock.wall();
-  if (result) own.result = id_of(*result);
+  entries.push_back(change_of(recorder_.state(), result));
+  entries.back().updated = context_.clock.wall();
 
   const auto errors = write_history(context_.plan, context_.lease_executors, entries, skipped);
   if (errors.empty()) return {};
@@ -117,8 +116,8 @@ std::string HistoryWriter::finish(Reason result, const std::vector<std::string>&
 
 void HistoryWriter::follow_successor() {
   const auto history = read_history(context_.plan, context_.lease_executors);
-  const auto* entry = history ? history->find_run(recorder_.run()) : nullptr;
-  if (entry != nullptr && entry->runs.back() != recorder_.run())
+  const auto entry = history ? history->find_run(recorder_.run()) : std::nullopt;
+  if (entry && entry->runs.back() != recorder_.run())
     try_to_record(recorder_, {.handover = *entry});
 }
 

@@ -3,7 +3,11 @@
 
 #include "checks/rollback_blocker.h"
 #include "cluster/store_recovery.h"
+#include "platform/platform.h"
+#include "release/kept_binary.h"
 #include "rules/descriptions.h"
+#include "run/change_of_run.h"
+#include "run/later_versions.h"
 
 #include <algorithm>
 #include <map>
@@ -44,6 +48,10 @@ findings::Findings find_obstacles(const plan::Plan& plan,
         fmt::format("The previous release {} is not available: {}.", version, binary.error().what),
         fmt::format("Install it with `natsctl rollback CLUSTER --to {}`.", version))};
   }
+  if (auto changed =
+          release::check_kept_binary(*live.executors.at(node), *plan.find(node), version);
+      !changed.empty())
+    return changed;
   // Ignore the rules here. The checks report them under their own IDs, for use with --accept.
   auto tolerant = plan;
   for (const auto& rule : rules::descriptions())
@@ -51,6 +59,31 @@ findings::Findings find_obstacles(const plan::Plan& plan,
   const auto seen = observe_node(tolerant, state, node, live);
   if (!seen || seen->blocker.empty()) return {};
   return {kRollbackImpossible.at(node, seen->blocker + ".", "Stay on the new version.")};
+}
+
+// Returns the risks for the servers that others have changed since the run.
+findings::Findings check_changes_since(const plan::Plan& plan,
+                                       const RunState& state,
+                                       const cluster::Snapshot& now,
+                                       platform::Executors& executors) {
+  // Another run cannot change a version without taking over an unfinished one.
+  auto history = state.phase == Phase::finished ? read_history(plan, executors) : ClusterHistory();
+  if (!history) history = ClusterHistory();
+  const auto change = change_of(state);
+  findings::Findings found;
+  for (const auto& node : nodes_to_roll_back(state, now)) {
+    const auto* sample = now.find(node);
+    const VersionRollback rollback{
+        node, sample && sample->varz ? sample->varz->version : "", state.version_before(node)};
+    if (is_ahead(state, node, now) && !platform::uses_pod_template(*plan.find(node))) {
+      found.push_back(kUntouchedServer.at(
+          node,
+          fmt::format("The server has been restarted with {} outside this run.", state.release)));
+    } else if (is_changed(state.phase_of(node)) && !rollback.goal.empty()) {
+      findings::append(found, check_later_versions(*history, change, rollback));
+    }
+  }
+  return found;
 }
 
 }  // namespace
@@ -71,6 +104,7 @@ findings::Findings check_rollback(const plan::Plan& plan,
   }
   if (!found.empty()) return found;
 
+  found = check_changes_since(plan, state, now, live.executors);
   for (const auto& [version, nodes] : changed_by_release) {
     findings::append(found,
                      checks::check_nodes(checks::CheckPhase::before_rollback,

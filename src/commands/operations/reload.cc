@@ -6,14 +6,17 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "checks/jetstream_checks.h"
+#include "checks/later_changes.h"
 #include "cluster/cluster_diagnosis.h"
 #include "commands/operations/operation.h"
+#include "commands/rollback_review.h"
 #include "commands/unfinished_run.h"
 #include "config/config_files.h"
 #include "net/certificate.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
 #include "rules/rule_reader.h"
+#include "run/change_of_run.h"
 
 #include <algorithm>
 #include <mutex>
@@ -27,8 +30,10 @@ namespace {
 using Texts = std::vector<std::string>;
 
 base::Result<void> check_backups(const Session& session) {
+  if (!session.source.undoes) return {};
   Texts missing;
-  for (const auto& name : session.source.backed_up) {
+  for (const auto& name : session.source.undoes->servers) {
+    if (!session.plan.is_member(name)) continue;
     const auto marker = session.executors.at(name)->read_file(
         platform::backup_marker(*session.plan.find(name), session.source.files.restores));
     if (!marker && marker.error().code != base::ErrorCode::not_found) return marker.error();
@@ -225,6 +230,16 @@ bool is_rollback(const Review& review) {
   return !playbook::file_source_of(review.preview.steps).restores.empty();
 }
 
+// Returns whether a rollback has anything to undo on the server. It must not load the edits of others.
+bool has_files_to_restore(const Session& session,
+                          const plan::Node& node,
+                          const ConfigChange& change) {
+  return !change.replaced.empty() || std::ranges::any_of(change.edited, [&](const auto& file) {
+    return checks::has_backup(
+        *session.executors.at(node.name), node, session.source.files.restores, file);
+  });
+}
+
 class Reload final : public Operation {
  public:
   OtherRun other_run() const override { return OtherRun::refuses; }
@@ -250,8 +265,14 @@ class Reload final : public Operation {
   void examine(const Session& session, Review& review, plan::ClusterView& view) const override {
     using plan::ConfigLoad;
     std::vector<const plan::Node*> nodes;
-    for (const auto& node : session.plan.nodes)
-      nodes.push_back(&node);
+    const bool restores = session.source.undoes.has_value();
+    const auto restored = restores ? servers_to_restore(session) : Texts();
+    for (const auto& node : session.plan.nodes) {
+      if (restores && !std::ranges::contains(restored, node.name))
+        view.nodes.at(node.name).config_load = ConfigLoad::none;
+      else
+        nodes.push_back(&node);
+    }
 
     const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
     // The mesh may only be complete after the last server, so no gate can follow the first (I39).
@@ -261,9 +282,11 @@ class Reload final : public Operation {
     platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
       const auto result = examine_server(session, node, review.now.find(node.name));
       const auto& change = result.change;
+      const bool has_work = restores ? has_files_to_restore(session, node, change)
+                                     : !change.replaced.empty() || !change.edited.empty();
       const std::lock_guard guard(mutex);
       auto& load = view.nodes.at(node.name).config_load;
-      if (result.is_known && change.replaced.empty() && change.edited.empty()) {
+      if (result.is_known && !has_work) {
         load = ConfigLoad::none;
         return;
       }
@@ -278,7 +301,7 @@ class Reload final : public Operation {
     view.reloads_together = view.reloads_together && !has_restarts;
     view.toggles_jetstream = view.toggles_jetstream && !may_have_streams(review.now);
     // An earlier run may have stopped halfway, with a meta group that has no quorum.
-    if (view.toggles_jetstream && review.config_changes.size() < nodes.size()) {
+    if (view.toggles_jetstream && review.config_changes.size() < session.plan.nodes.size()) {
       session.poller->ignore_jetstream(true);
       review.now = session.poller->fetch();
     }
@@ -343,10 +366,11 @@ class Reload final : public Operation {
       return base::Error(base::ErrorCode::invalid,
                          "cannot roll back: the reload ran without --config, so natsctl did not "
                          "back up the old files.\nRestore them manually, then reload again.");
-    const auto* backup = run.find_action("keep-config");
+    // The journal of a run that was killed knows which servers it has reached.
+    auto change = run::change_of(run, run.reason.value_or(run::Reason::interrupted));
     return PlanSource{.playbook = playbook::kReload,
                       .files = {.restores = files.path.empty() ? files.restores : files.change},
-                      .backed_up = backup ? playbook::nodes_of_step(*backup) : Texts()};
+                      .undoes = std::move(change)};
   }
 };
 

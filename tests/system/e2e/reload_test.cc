@@ -217,7 +217,8 @@ TEST_CASE("slow: a server that fails with its new config gets the old one back")
   const auto run = testbed.newest_run().filename().string();
   servers.edit("new/", "", "debug: false");
   check_succeeded(servers.reload_new());
-  check_succeeded(testbed.natsctl({"rollback", run, "--yes"}));
+  CHECK(testbed.natsctl({"rollback", run, "--yes"}).has("changed-since"));
+  check_succeeded(testbed.natsctl({"rollback", run, "--yes", "--accept", "changed-since"}));
   CHECK(servers.all_have("max_pending", 64 << 20));
 }
 
