@@ -4,12 +4,14 @@
 #include "base/text.h"
 #include "base/user_name.h"
 #include "checks/config_checks.h"
+#include "checks/later_changes.h"
 #include "commands/acceptance.h"
 #include "commands/check.h"
 #include "commands/execute_run.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
 #include "commands/review.h"
+#include "commands/roll_back_cluster.h"
 #include "commands/unfinished_run.h"
 #include "commands/upgrade.h"
 #include "commands/web_page.h"
@@ -162,25 +164,45 @@ std::optional<int> review_rollback(Session& session,
 // Starts a run that undoes this one, and takes it over if it is unfinished.
 int undo_by_new_run(const Settings& settings,
                     const run::RunState& state,
+                    PlanSource source,
+                    ReopenedRun reopened,
                     const ControlOptions& options) {
-  auto source = operation_for(state.steps).undo(state);
-  if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
-  auto reopened = reopen_run(settings, state);
-  if (!reopened.target) return reopened.exit_code;
-  source->target = std::move(reopened.target);
-  auto& plan = source->of_run = std::move(reopened.plan);
+  source.target = std::move(reopened.target);
+  auto& plan = source.of_run;
+  if (!plan) plan = std::move(reopened.plan);
   // Do not reuse these acceptances: a rollback changes the same keys, but with different effects.
   std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
     return findings::id_of(entry) == plan::kConfigChangeRisk ||
            findings::id_of(entry) == checks::kPermissionRevoked.id;
   });
+  plan->policy.accept.revoke(checks::kChangedSince.id);
   if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
   auto of_undo = settings;
   of_undo.cluster_arguments = state.cluster_arguments;
-  if (options.dry_run) return check_plan(of_undo, *source);
-  return upgrade_cluster(
-             of_undo, {.source = *source, .yes = options.yes, .run_options = options.run_options})
+  if (options.dry_run) return check_plan(of_undo, source);
+  return upgrade_cluster(of_undo,
+                         {.source = source, .yes = options.yes, .run_options = options.run_options})
       .exit_code;
+}
+
+int undo_operation(const Settings& settings,
+                   const run::RunState& state,
+                   const ControlOptions& options) {
+  auto source = operation_for(state.steps).undo(state);
+  if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
+  auto reopened = reopen_run(settings, state);
+  if (!reopened.target) return reopened.exit_code;
+  return undo_by_new_run(settings, state, *std::move(source), std::move(reopened), options);
+}
+
+// Returns the source of a new run, unless the idle run can roll back by itself.
+std::optional<PlanSource> find_new_undo_run(const Settings& settings,
+                                            const run::RunState& state,
+                                            const ReopenedRun& reopened) {
+  Session session(settings, reopened.plan, reopened.target);
+  auto source = undo_after_other_change(session, state);
+  if (source && is_taken_over(session, state)) source.reset();
+  return source;
 }
 
 }  // namespace
@@ -244,7 +266,7 @@ int send_or_execute(const Settings& settings,
   const bool is_running = store.is_active(*run);
   const bool is_rollback = request == run::ControlRequest::rollback;
   if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
-    return undo_by_new_run(settings, state, options);
+    return undo_operation(settings, state, options);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
@@ -252,6 +274,10 @@ int send_or_execute(const Settings& settings,
 
   auto reopened = reopen_run(settings, state);
   if (!reopened.target) return reopened.exit_code;
+  if (is_rollback && !is_running) {
+    if (auto source = find_new_undo_run(settings, state, reopened))
+      return undo_by_new_run(settings, state, *std::move(source), std::move(reopened), options);
+  }
   Session session(settings, std::move(reopened.plan), std::move(reopened.target));
   MonitoringProxy proxy(session);
   if (!is_running && !options.dry_run) {
