@@ -5,6 +5,7 @@
 #include "actions/jetstream/replicas.h"
 #include "base/lease_check.h"
 #include "base/process.h"
+#include "base/shell.h"
 #include "base/surroundings.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -192,8 +193,8 @@ Action run_command() {
   return {.name = "run-command",
           .apply = run_hook,
           .manual_commands = [](const Manual&, const playbook::Step& step) {
-            return Lines{"NATSCTL_NODE=" + quoted(step.node) + " sh -c " +
-                         quoted(step.argument("command"))};
+            return Lines{"NATSCTL_NODE=" + base::shell_word(step.node) + " sh -c " +
+                         base::shell_word(step.argument("command"))};
           }};
 }
 

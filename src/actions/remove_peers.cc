@@ -5,6 +5,7 @@
 #include "actions/jetstream/replicas.h"
 #include "actions/jetstream/scaling.h"
 #include "actions/repair_streams.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cluster/affected_groups.h"
 #include "cluster/io/orphaned_streams.h"
@@ -112,8 +113,9 @@ Action remove_peers() {
             Lines lines;
             const auto options = playbook::repair_options_of({.list = {step}});
             for (const auto& peer : options.peers) {
-              lines.push_back("nats server cluster peer-remove " + actions::quoted(peer) +
-                              "   # as a user of the system account");
+              lines.push_back(
+                  base::printed_command({"nats", "server", "cluster", "peer-remove"}, {peer}) +
+                  "   # as a user of the system account");
             }
             return lines;
           }};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/jetstream_checks.h"
@@ -162,12 +163,11 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
   for (const auto& gone : peers) {
     const auto& name = gone.label();
     if (!is_to_be_removed(options, gone)) {
-      found.push_back(
-          kCannotRepair.at(name,
-                           "This meta group peer is not one of the running servers in the plan.",
-                           platform::missing_server_remedy(input.plan) +
-                               " If the server is permanently gone, use --remove-peer " +
-                               base::join(names, ",") + "."));
+      found.push_back(kCannotRepair.at(
+          name,
+          "This meta group peer is not one of the running servers in the plan.",
+          platform::missing_server_remedy(input.plan) + " If the server is permanently gone, use " +
+              base::printed_command({"--remove-peer", base::join(names, ",")}) + "."));
     } else if (!is_confirmed_down(input, gone)) {
       found.push_back(kCannotRepair.at(
           name,

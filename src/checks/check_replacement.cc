@@ -3,6 +3,7 @@
 // Checks for known problems with replacing a server. Sources: nats-server issues 3665, 4271, 7481
 // and 8432, and ADR-62; seen with 2.10.27, 2.12.15 and 2.15.1.
 #include "base/first_few.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
@@ -123,7 +124,8 @@ class ReplacementCheck {
       if (!gone.is_named(name) && !input_.plan.is_member(gone.label())) list += "," + gone.label();
     }
     return platform::missing_server_remedy(input_.plan) +
-           " If the server is permanently gone, use natsctl repair --remove-peer " + list + ".";
+           " If the server is permanently gone, use " +
+           base::printed_command({"natsctl", "repair", "--remove-peer", list}) + ".";
   }
 
   void check_other_peers() {

@@ -2,6 +2,7 @@
 #include "controller/health_watch.h"
 
 #include "base/printable.h"
+#include "base/shell.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -74,12 +75,15 @@ std::string describe_fault(const Diagnosis& fault, const Workload& workload) {
                           fault.is_about_server() ? fault.node + ": " : "",
                           fault.remedy,
                           base::shortened(fault.cause, kMaxProblemBytes));
-  if (fault.command)
-    text += fmt::format(" Once fixed, run: natsctl {} --statefulset {} --namespace {}",
-                        base::join(fault.command->arguments, " "),
-                        workload.set.name,
-                        workload.set.object["metadata"]["namespace"].text());
-  return text;
+  if (!fault.command) return text;
+  auto words = fault.command->arguments;
+  words.insert(words.begin(), "natsctl");
+  words.insert(words.end(),
+               {"--statefulset",
+                workload.set.name,
+                "--namespace",
+                workload.set.object["metadata"]["namespace"].text()});
+  return text + " Once fixed, run: " + base::printed_command(std::move(words));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/shell.h"
 #include "base/text.h"
 #include "gates/jetstream_context.h"
 
@@ -97,12 +98,11 @@ std::string unexpected_peers_hint(const std::vector<nats::RaftPeer>& peers) {
                                           : "the server with peer ID " + first.peer;
   return fmt::format(
       "if {} still exists, start it, because removing it would leave its R1 streams empty; if {} "
-      "gone permanently and all other servers are running, remove {} with natsctl repair "
-      "--remove-peer {}",
+      "gone permanently and all other servers are running, remove {} with {}",
       subject,
       peers.size() > 1 ? "they are" : "it is",
       peers.size() > 1 ? "them" : "it",
-      base::join(labels, ","));
+      base::printed_command({"natsctl", "repair", "--remove-peer", base::join(labels, ",")}));
 }
 
 // Returns hints for peers that are not members, and for members that are not peers.

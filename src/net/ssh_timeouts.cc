@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/process.h"
+#include "base/shell.h"
 #include "net/ssh_command.h"
 #include "net/transport.h"
 
@@ -83,7 +84,7 @@ base::Result<void> probe_after_ssh_timeout(const plan::ExecutorSpec& spec) {
   if (!has_ssh_timed_out(spec.host)) return {};
   base::Command probe;
   probe.argv = ssh_command(spec, Connection::probe, "true");
-  probe.logged_as = "ssh " + spec.host + " true";
+  probe.logged_as = base::printed_command({"ssh", spec.host, "true"});
   probe.separate_stderr = true;
   const auto result = TRY(base::run_command(probe));
   if (!result.ok() && reports_no_response(result.errors))

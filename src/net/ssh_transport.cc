@@ -97,7 +97,7 @@ class SshTransport final : public Transport {
   std::string logged(const base::Command& command) const {
     return fmt::format(
         "ssh {} {}",
-        spec_.host,
+        base::shell_word(spec_.host),
         command.logged_as.empty() ? base::redacted_line(command.argv) : command.logged_as);
   }
 

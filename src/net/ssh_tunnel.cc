@@ -114,7 +114,7 @@ class SshTunnel final : public Tunnel {
 Route ssh_route(const plan::ExecutorSpec& spec) {
   static std::mutex mutex;
   static std::map<std::string, std::shared_ptr<Tunnel>> tunnels;
-  const auto id = fmt::format("ssh {} {}", spec.host, spec.ssh_config.string());
+  const auto id = base::shell_line({"ssh", spec.host, spec.ssh_config.string()});
   const std::lock_guard guard(mutex);
   auto& tunnel = tunnels[id];
   if (!tunnel) tunnel = std::make_shared<SshTunnel>(spec);

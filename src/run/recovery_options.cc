@@ -162,7 +162,7 @@ std::string describe_node_state(const RunState& state, const std::string& node) 
 
 std::string command_line(const std::string& state_dir, Arguments arguments) {
   if (!state_dir.empty()) arguments = append_arguments(arguments, {"--state-dir", state_dir});
-  return "natsctl " + base::shell_line(arguments);
+  return base::printed_command(append_arguments({"natsctl"}, arguments));
 }
 
 Arguments without_options(Arguments arguments, const Arguments& flags, const Arguments& valued) {

@@ -58,7 +58,8 @@ const platform::Runbook* Manual::runbook_of(const playbook::Step& step) const {
 
 std::string Manual::natsctl(std::vector<std::string> words) const {
   words.push_back(plan_file);
-  return "natsctl " + base::printable_shell_line(words);
+  words.insert(words.begin(), "natsctl");
+  return base::printed_command(std::move(words));
 }
 
 std::vector<cluster::RaftGroupView> Manual::with_consumers(
@@ -79,13 +80,12 @@ std::string await_group(const std::string& function,
                         const cluster::RaftGroupView& group,
                         const std::string& argument) {
   std::vector<std::string> words = {
-      group.account, group.consumer.empty() ? group.stream : group.stream + "." + group.consumer};
+      "await",
+      function,
+      group.account,
+      group.consumer.empty() ? group.stream : group.stream + "." + group.consumer};
   if (!argument.empty()) words.push_back(argument);
-  return fmt::format("await {} {}", function, base::printable_shell_line(words));
-}
-
-std::string quoted(const std::string& text) {
-  return base::printable_shell_line({text});
+  return base::printed_command(std::move(words));
 }
 
 }  // namespace actions

@@ -52,7 +52,4 @@ std::string await_group(const std::string& function,
                         const cluster::RaftGroupView& group,
                         const std::string& argument = {});
 
-// Quotes the text as one shell word, if necessary.
-std::string quoted(const std::string& text);
-
 }  // namespace actions

@@ -60,12 +60,12 @@ std::string restore_commands(const ScaledGroups& scaled,
   std::string lines;
   for (const auto& [key, original] : scaled) {
     const auto& group = original.group;
+    std::vector names = {group.stream};
+    if (!group.consumer.empty()) names.push_back(group.consumer);
     const auto command =
-        fmt::format("nats {} edit {} --replicas {}",
-                    group.consumer.empty() ? "stream" : "consumer",
-                    group.consumer.empty() ? base::shell_word(group.stream)
-                                           : base::shell_line({group.stream, group.consumer}),
-                    original.replicas);
+        base::printed_command({"nats", group.consumer.empty() ? "stream" : "consumer", "edit"},
+                              names,
+                              {"--replicas", std::to_string(original.replicas)});
     commands.push_back(fmt::format("`{}` in account {}", command, group.account));
     lines += base::printable_line(command + "   # in account " + group.account) + "\n";
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/missing_subscriptions.h"
 
+#include "base/shell.h"
 #include "base/wait.h"
 #include "platform/for_each_node_parallel.h"
 
@@ -84,9 +85,10 @@ findings::Finding missing_subscription(const Poller& poller,
                   stream ? stream->name() : describe_subscriber(poller, missing),
                   missing.at),
       stream
-          ? fmt::format("As a user of account {}, run: nats stream cluster step-down {}",
-                        stream->account,
-                        stream->stream)
+          ? fmt::format(
+                "As a user of account {}, run:\n  {}",
+                stream->account,
+                base::printed_command({"nats", "stream", "cluster", "step-down"}, {stream->stream}))
           : fmt::format("Reconnect the subscriber if it is a client or leaf node, or restart {}.",
                         missing.unknown_to));
 }

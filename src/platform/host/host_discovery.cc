@@ -3,6 +3,7 @@
 
 #include "base/injected.h"
 #include "base/proc.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "net/listeners.h"
 #include "net/ssh_target.h"
@@ -39,9 +40,11 @@ Result<void> set_runner(Installation& installation, const Runner& runner) {
         fmt::format("the server runs as the systemd user unit {}, which belongs to {}; {}",
                     runner.unit,
                     runner.other_user,
-                    host.empty()
-                        ? "run natsctl as " + runner.other_user
-                        : fmt::format("log in as {0}: --ssh {0}@{1}", runner.other_user, host)));
+                    host.empty() ? "run natsctl as " + runner.other_user
+                                 : fmt::format("log in as {}: {}",
+                                               runner.other_user,
+                                               base::printed_command(
+                                                   {"--ssh", runner.other_user + "@" + host}))));
   }
   spec.service = runner.unit;
   spec.user_unit = runner.is_user_unit;

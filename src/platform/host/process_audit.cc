@@ -110,7 +110,8 @@ void add_lost_attribute(AuditReport& report,
   } else if (name == "limit") {  // "nofile=256:1024"
     report.add(kProcessChanges,
                fmt::format("natsctl cannot preserve the server's resource limit {}.", value),
-               fmt::format("Run `sudo prlimit --pid $$ --{}` in natsctl's shell.", value));
+               fmt::format("Run `sudo prlimit --pid $$ {}` in natsctl's shell.",
+                           base::shell_word("--" + value)));
   } else if (name == "namespace") {
     report.add(
         kPlanMismatch,
@@ -151,9 +152,8 @@ findings::Finding directory_inaccessible(const plan::Node& node,
       fmt::format("The server runs as user {}, which has no access to {}.",
                   running.attribute("user"),
                   directory),
-      fmt::format(
-          "Use a --state-dir or an executor.dir under /var/lib/natsctl, or run `chmod o+x {}`.",
-          base::shell_word(directory)));
+      fmt::format("Use a --state-dir or an executor.dir under /var/lib/natsctl, or run `{}`.",
+                  base::printed_command({"chmod", "o+x"}, {directory})));
 }
 
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node) {
@@ -185,10 +185,10 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
 
   const auto shell = parents.value("loop");
   if (shell.empty()) return {};
-  return {
-      kRestartLoop.at(node.name,
-                      "The server appears to be running in a shell restart loop.",
-                      fmt::format("Stop the loop by running `kill -9 {}` on the host.", shell))};
+  return {kRestartLoop.at(node.name,
+                          "The server appears to be running in a shell restart loop.",
+                          fmt::format("Stop the loop by running `{}` on the host.",
+                                      base::printed_command({"kill", "-9"}, {shell})))};
 }
 
 findings::Findings audit_pid_files(const std::vector<std::string>& files,

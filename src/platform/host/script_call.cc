@@ -252,7 +252,7 @@ Error host_error(const std::string& host,
     remedy = "make sure there is enough free disk space in " + spec.dir.string();
   } else if (has("masked")) {
     code = ErrorCode::refused;
-    remedy = "systemctl unmask " + spec.service;
+    remedy = base::printed_command({"systemctl", "unmask"}, {spec.service});
   } else if (has("Permission denied") || has("Access denied") || has("authentication required") ||
              has("Operation not permitted")) {
     code = ErrorCode::refused;

@@ -226,10 +226,11 @@ std::vector<std::string> binary_follow_ups(const UnitBinary& binary) {
   if (binary.rpm.empty() || binary.package_version == binary.release) return {};
   return {fmt::format(
       "Updating the package {0} would overwrite {1}, possibly with an older version. Lock the "
-      "package on each host until {2} is available:\n  sudo dnf versionlock add {0}",
+      "package on each host until {2} is available:\n  {3}",
       binary.rpm,
       binary.path,
-      binary.release)};
+      binary.release,
+      base::printed_command({"sudo", "dnf", "versionlock", "add"}, {binary.rpm}))};
 }
 
 }  // namespace platform

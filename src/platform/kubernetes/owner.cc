@@ -52,7 +52,7 @@ std::string helm_advice(const StatefulSet& set,
   if (!spec.kubeconfig.empty())
     words.insert(words.end(), {"--kubeconfig", spec.kubeconfig.string()});
   words.insert(words.end(), {"--reuse-values", "--set", base::join(values, ",")});
-  return "To prevent this, run:\n  " + base::shell_line(words);
+  return "To prevent this, run:\n  " + base::printed_command(std::move(words));
 }
 
 }  // namespace
@@ -109,11 +109,11 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
   if (!claims.empty() &&
       spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
     removal.remains = fmt::format(
-        "The volume for {} still exists. Delete it before you scale up again:\n  kubectl delete "
-        "pvc -n {} {}",
+        "The volume for {} still exists. Delete it before you scale up again:\n  {}",
         pod,
-        base::shell_word(set.object["metadata"]["namespace"].text()),
-        base::shell_line(claims));
+        base::printed_command(
+            {"kubectl", "delete", "pvc", "-n", set.object["metadata"]["namespace"].text()},
+            claims));
   }
   return removal;
 }

@@ -158,7 +158,7 @@ TEST_SUITE("inputs: typed forms") {
 
   TEST_CASE("a name with control characters reaches a runbook's command unchanged") {
     const std::string name = "a\x01'ü\u202e";
-    const auto line = base::printable_shell_line({"printf", "%s", name});
+    const auto line = base::shell_line({"printf", "%s", name});
     CHECK(base::printable(line) == line);
     CHECK(base::run_command({{"sh", "-c", line}})->output == name);
   }
