@@ -351,7 +351,7 @@ int report_missing_release(const PlanSource& source) {
       "{}, for example:\n  natsctl upgrade --to {} {}",
       is_given ? "the version must be passed with --to"
                : "no target version given; use --to, or release.version in a plan",
-      is_given ? *version : "latest",
+      is_given ? base::shell_word(*version) : "latest",
       source.is_file() ? base::shell_word(source.locations.front()) : "http://127.0.0.1:8222"));
   return run::kUsageError;
 }
@@ -460,12 +460,13 @@ LoadedPlan discover_servers(const Settings& settings,
   for (const auto& name : missing) {
     const auto is_this_server = [&](const auto& peer) { return cluster::is_same_peer(peer, name); };
     if (std::ranges::none_of(departing, is_this_server))
-      unplanned.push_back(
-          kMemberDown.at(name,
-                         "This server is down.",
-                         platform::missing_server_remedy(discovered->plan) +
-                             " If it is permanently gone, use natsctl repair --remove-peer " +
-                             base::join(missing, ",") + "."));
+      unplanned.push_back(kMemberDown.at(
+          name,
+          "This server is down.",
+          platform::missing_server_remedy(discovered->plan) + " If it is permanently gone, use " +
+              base::printed_command(
+                  {"natsctl", "repair", "--remove-peer", base::join(missing, ",")}) +
+              "."));
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};

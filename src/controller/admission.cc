@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/first_few.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/workers.h"
 #include "controller/decision.h"
@@ -123,11 +124,15 @@ Json review_scale_down(const Json& request, const Workload& workload, const Admi
   return denied(
       kForbidden,
       fmt::format("The streams on {} would be lost. Move them first with this command, which tells "
-                  "you when to scale down: natsctl replace {} --statefulset {} --namespace {}",
+                  "you when to scale down: {}",
                   base::first_few(holders, 3),
-                  base::join(leaving, ","),
-                  workload.set.name,
-                  request["namespace"].text()));
+                  base::printed_command({"natsctl",
+                                         "replace",
+                                         base::join(leaving, ","),
+                                         "--statefulset",
+                                         workload.set.name,
+                                         "--namespace",
+                                         request["namespace"].text()})));
 }
 
 // Kubernetes adds `rollingUpdate` as a default, but does not remove it when a server-side apply sets

@@ -3,6 +3,7 @@
 
 #include "actions/common/reload_observer.h"
 #include "base/printable.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "controller/announcement.h"
@@ -486,7 +487,7 @@ base::Result<void> Reconciler::start(const Workload& workload,
   if (!job.only.empty()) arguments.insert(arguments.end(), {"--only", base::join(job.only, ",")});
   if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
 
-  log_line(name, "natsctl " + base::join(arguments, " "));
+  log_line(name, "natsctl " + base::printed_command(arguments));
   auto child = TRY(settings_.start_run(std::move(arguments)));
   active_ = Active{name,
                    workload.revision(),

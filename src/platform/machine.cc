@@ -2,6 +2,7 @@
 #include "platform/machine.h"
 
 #include "base/files.h"
+#include "base/shell.h"
 #include "base/surroundings.h"
 #include "base/text.h"
 #include "net/transport.h"
@@ -107,7 +108,8 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
   } else if (state == "enabled-runtime" || state == "transient" ||
              (state != "enabled" && (boot.value("WantedBy") + boot.value("RequiredBy")).empty())) {
     add("The server's unit would not start at boot.",
-        "Run `systemctl enable " + spec.service + "` on the host.");
+        "Run `" + base::printed_command({"systemctl", "enable"}, {spec.service}) +
+            "` on the host.");
   }
 
   if (!store.empty() && is_volatile(boot))

@@ -338,7 +338,7 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
                   "Kubernetes finish the rollout, run: {} patch statefulset {} -p {}",
                   base::first_few(outdated, 3),
                   Kubectl::command_prefix(node_.executor),
-                  stateful_set->name,
+                  base::shell_word(stateful_set->name),
                   base::shell_word(patch.dump())));
   return left;
 }
