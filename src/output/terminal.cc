@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "output/console.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <limits>
 #include <utility>
@@ -139,13 +140,36 @@ std::string clip(std::string_view text, int width) {
   return result;
 }
 
+namespace {
+
+// Splits a paragraph at the spaces outside backticks.
+std::vector<std::string> unbreakable_parts(const std::string& paragraph) {
+  std::vector<std::string> parts(1);
+  const bool are_paired = std::ranges::count(paragraph, '`') % 2 == 0;
+  bool is_code = false;
+  for (const char c : paragraph) {
+    if (c == '`' && are_paired) is_code = !is_code;
+    if (c == ' ' && !is_code) {
+      parts.emplace_back();
+    } else {
+      parts.back() += c;
+    }
+  }
+  return parts;
+}
+
+}  // namespace
+
+// A command stays on one line, since a shell would run the name that begins the next one. It is either in
+// backticks, or indented below a line that ends with a colon.
 std::string wrap(std::string_view text, int width, int indent) {
   const std::string margin(static_cast<std::size_t>(indent), ' ');
   std::string wrapped;
   for (const auto& paragraph : base::split(text, '\n')) {
     auto line = margin;
     bool is_first = true;
-    for (const auto& word : base::split(paragraph, ' ')) {
+    const bool is_command = wrapped.ends_with(":\n") && paragraph.starts_with("  ");
+    for (const auto& word : is_command ? std::vector{paragraph} : unbreakable_parts(paragraph)) {
       if (!is_first && std::cmp_greater(columns(line) + 1 + columns(word), width)) {
         wrapped += std::exchange(line, margin) + "\n";
       } else if (!is_first) {
