@@ -66,6 +66,10 @@ class Deployment {
   // before the run unlocks the cluster, whether or not the run succeeded.
   virtual void end_change() {}
 
+  // Removes the copies of the server's secrets that natsctl will not need to start it. Called once no
+  // run is left to finish. `is_retired` means that the server has left the cluster. Idempotent.
+  virtual base::Result<void> remove_unneeded_secrets(bool /*is_retired*/) { return {}; }
+
   // Returns instructions for the operator to remove this server from its deployment, for example by
   // scaling down a StatefulSet. Returns nullopt if natsctl decommissions the server itself.
   // Read-only.

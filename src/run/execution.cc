@@ -5,6 +5,7 @@
 #include "actions/jetstream/replicas.h"
 #include "actions/keep_online.h"
 #include "base/first_few.h"
+#include "base/log.h"
 #include "base/wait.h"
 #include "checks/rollback_blocker.h"
 #include "cluster/snapshot_summary.h"
@@ -17,6 +18,7 @@
 #include "platform/platform.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
+#include "playbook/replacement.h"
 #include "run/consumer_recovery.h"
 #include "run/deadline.h"
 #include "run/next_steps.h"
@@ -53,6 +55,26 @@ Result<void> for_each_member(RunnerContext& context,
     return done ? platform::Sentences() : platform::Sentences{done.error().what};
   });
   return errors.empty() ? Result<void>() : Error(ErrorCode::io, errors.front());
+}
+
+// A failure does not change the result of the run, and the next run tries again.
+void remove_unneeded_secrets(RunnerContext& context,
+                             const RunState& state,
+                             const Outcome& outcome) {
+  const auto leaving = playbook::replacement_of(state.steps).leaving;
+  std::vector<const plan::Node*> nodes;
+  for (const auto& node : context.plan.nodes)
+    nodes.push_back(&node);
+  if (const auto* node = context.plan.find(leaving);
+      node != nullptr && context.executors.contains(leaving) && !std::ranges::contains(nodes, node))
+    nodes.push_back(node);
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const bool is_retired = node.name == leaving && outcome.reason == Reason::succeeded;
+    if (const auto removed = context.executors.at(node.name)->remove_unneeded_secrets(is_retired);
+        !removed)
+      base::log::warn(
+          "{}: failed to remove its stored environment: {}", node.name, removed.error().what);
+  });
 }
 
 std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
@@ -155,6 +177,8 @@ Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome
       deployment.end_change();
       return Result<void>();
     }));
+    if (outcome.is_final && state().command == kUpgrade && !state().paused_run)
+      remove_unneeded_secrets(context, state(), outcome);
     if (!record && state().is_recorded) TRY(recorder.record({.data = RecordChanged{false}}));
   }
   return leases.release(record ? record : state().paused_run);

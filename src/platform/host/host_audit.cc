@@ -67,15 +67,19 @@ Result<findings::Findings> HostExecutor::audit_directory() {
   return found;
 }
 
-Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
-  const auto response = TRY(run_script({"unit", node_.executor.service}));
+SystemdUnit HostExecutor::parse_unit(const HostResponse& response) const {
   auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
   unit.is_user_unit = node_.executor.user_unit;
   unit.ends_with_session = response.is_set("ends_with_session");
   unit.environment_files = base::join(response.values("environment"), "\n");
   unit.unreadable_files = response.values("unreadable");
   unit.inherited_variables = response.values("inherited");
+  return unit;
+}
 
+Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
+  const auto response = TRY(run_script({"unit", node_.executor.service}));
+  auto unit = parse_unit(response);
   const auto server = response.process();
   if (!server) return audit_unit(unit, node_);
   unit.running_context = TRY(context_of(*server));

@@ -15,9 +15,12 @@
 #include "platform/host/host_files.h"
 #include "platform/host/host_record_store.h"
 #include "platform/host/process_audit.h"
+#include "platform/host/stored_context.h"
 #include "platform/last_output.h"
 #include "platform/varz_request.h"
 #include "platform/version_line.h"
+
+#include <functional>
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -56,8 +59,10 @@ base::Command with_input(std::string text) {
 // do not appear in the process list.
 std::string with_files(const Files& files, const std::string& script) {
   if (files.empty()) return script;
-  auto text = fmt::format("umask 077\nmkdir {0} || exit\ntrap 'rm -rf {0}' EXIT\n",
-                          files.begin()->first.parent_path().string());
+  // dash does not run the EXIT trap after a signal.
+  auto text = fmt::format(
+      "umask 077\nmkdir {0} || exit\ntrap 'rm -rf {0}' EXIT\ntrap exit HUP INT PIPE TERM\n",
+      files.begin()->first.parent_path().string());
   for (const auto& [file, content] : files)
     text += fmt::format("printf %s {} >{} || exit\n", base::shell_word(content), file.string());
   return text + "(\n" + script + "\n)\n";
@@ -260,11 +265,18 @@ Result<std::string> HostExecutor::login() {
   return login_;
 }
 
-// Returns the context for the operator's start command. The command runs as natsctl's user, so it
-// must not inherit anything that another unprivileged user controls.
-Result<ServerContext> HostExecutor::start_command_context(ServerContext server) {
+// Returns whether natsctl passes the environment of `server` on to the next one. The operator's start
+// command runs as natsctl's user, so it must not inherit anything that another unprivileged user controls.
+Result<bool> HostExecutor::supplies_environment(const ServerContext& server) {
+  if (!node_.executor.service.empty()) return false;
+  if (node_.executor.start.empty()) return true;
   const auto user = server.attribute("user");
-  if (user.empty() || user == "0" || user == TRY(login())) {
+  return user.empty() || user == "0" || user == TRY(login());
+}
+
+// Returns the context for the operator's start command.
+Result<ServerContext> HostExecutor::start_command_context(ServerContext server) {
+  if (!is_reduced(server) && TRY(supplies_environment(server))) {
     server.remove_supervisor_attributes();
     return server;
   }
@@ -296,16 +308,19 @@ bool HostExecutor::is_other_user(const std::string& user) const {
   return !user.empty() && user != "0" && user != login_;
 }
 
+// Parses the config only to look up the variables that it references.
+void HostExecutor::read_config(const nats::Environment& variables) {
+  const auto read = [this](const plan::fs::path& file) { return read_file(file); };
+  const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
+  if (text) static_cast<void>(nats::parse_config(*text, node_.config, variables, read));
+}
+
 // Returns the context of a server without a predecessor. It gets the variables that its config
 // references: those of `model` if it runs as another user, and otherwise natsctl's.
 Result<ServerContext> HostExecutor::new_context(const ServerContext& model) {
   TRY(login());
-  const auto read = [this](const plan::fs::path& file) { return read_file(file); };
   const auto select_from = [&](const nats::Environment& available) {
-    return new_environment(available, [&](const nats::Environment& variables) {
-      const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
-      if (text) static_cast<void>(nats::parse_config(*text, node_.config, variables, read));
-    });
+    return new_environment(available, std::bind_front(&HostExecutor::read_config, this));
   };
   ServerContext context;
   context.environment = select_from(TRY(login_variables()));
@@ -322,9 +337,39 @@ Result<ServerContext> HostExecutor::new_context(const ServerContext& model) {
 Result<ServerContext> HostExecutor::next_context() {
   if (is_caching_facts() && recorded_process_) return recorded_context_;
   const auto recorded = read_file(dir_ / "context");
-  if (recorded) return ServerContext::read(*recorded);
-  return recorded.error().code == ErrorCode::not_found ? new_context()
-                                                       : Result<ServerContext>(recorded.error());
+  if (!recorded && recorded.error().code == ErrorCode::not_found) return new_context();
+  if (!recorded) return recorded.error();
+  auto stored = ServerContext::read(*recorded);
+  const auto& unit = node_.executor.service;
+  if (unit.empty() || !is_reduced(stored)) return stored;
+  return with_values_of_unit(std::move(stored), parse_unit(TRY(run_script({"unit", unit}))));
+}
+
+Result<ServerContext> HostExecutor::context_to_store(const ServerContext& server) {
+  if (TRY(supplies_environment(server))) return server;
+  const auto& service = node_.executor.service;
+  const auto unit =
+      service.empty() ? SystemdUnit() : parse_unit(TRY(run_script({"unit", service})));
+  return reduced_context(server, node_, unit, std::bind_front(&HostExecutor::read_config, this));
+}
+
+Result<void> HostExecutor::remove_unneeded_secrets(bool is_retired) {
+  // A server is often replaced because its host is gone.
+  if (is_retired ? !was_reachable_ : has_started_process_) return {};
+  const auto text = read_file(dir_ / "context");
+  if (!text) return text.error().code == ErrorCode::not_found ? Result<void>() : text.error();
+  const auto stored = ServerContext::read(*text);
+  if (is_retired && !TRY(facts()).running) return write_context(without_secrets(stored));
+  if (is_reduced(stored)) return {};
+  if (!TRY(supplies_environment(stored))) return write_context(TRY(context_to_store(stored)));
+
+  // If natsctl has ever started the server, a rollback or a recovery restart must be able to do so
+  // again. Otherwise its owner does, and the next run adopts it anew.
+  const auto current = TRY(facts());
+  const auto job_log = TRY(run_script({"size", (dir_ / "job.log").string()}));
+  if (!current.running || !job_log.value("stamp").empty()) return {};
+  TRY(remove_file(dir_ / "server"));
+  return write_context(without_secrets(stored));
 }
 
 Result<ServerContext> HostExecutor::context() {
@@ -365,7 +410,7 @@ Result<std::optional<ServerContext>> HostExecutor::context_to_record(const base:
 Result<void> HostExecutor::record_context(const base::ProcessId& id) {
   const auto context = TRY(context_to_record(id));
   if (!context) return {};
-  TRY(write_context(*context));
+  TRY(write_context(TRY(context_to_store(*context))));
   recorded_process_ = id;
   recorded_context_ = *context;
   return {};
@@ -421,8 +466,9 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   verbs.push_back({"select", dir_.string(), unit, running_version});
   if (unit.empty()) verbs.push_back({"record", dir_.string(), pid, start, running_version});
 
+  const auto stored = context ? TRY(context_to_store(*context)).text() : "";
   if (context) recorded_process_.reset();
-  TRY(run_verbs(with_facts_refresh(verbs), with_input(context ? context->text() : "")));
+  TRY(run_verbs(with_facts_refresh(verbs), with_input(stored)));
   if (!context) return {};
   recorded_process_ = id;
   recorded_context_ = *context;
@@ -463,7 +509,12 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   const auto program = (dir_ / "current/nats-server").string();
   std::vector<std::string> argv = {"sh", "-c", executor.start};
   std::string script;
+  const bool is_supplied = !is_reduced(context) && TRY(supplies_environment(context));
   if (executor.start.empty()) {
+    if (!is_supplied)
+      return error(ErrorCode::refused,
+                   "natsctl has never started " + node_.name +
+                       ", and has not kept its environment; start the server manually");
     if (context.attribute("user").empty()) TRY(check_own_config());
     argv = TRY(next_arguments(spec.start, context));
     argv.insert(argv.begin(), program);
@@ -481,6 +532,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   script += start_script(context, argv, Output::as_before);
   auto response = TRY(run_script(arguments, with_input(script + "# end")));
   has_job_ = true;
+  has_started_process_ = is_supplied;
   return response;
 }
 

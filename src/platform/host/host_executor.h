@@ -21,7 +21,8 @@
 //   DIR/releases/VERSION/nats-server             a staged release
 //   DIR/current, previous                        symlinks to the active and previous releases
 //   DIR/releases/VERSION/package, package.deb    if the release came from apt
-//   DIR/context                                  the server's saved environment, user and limits
+//   DIR/context                                  the server's user and limits; for a plain process, also
+//                                                its environment (stored_context.h)
 //   DIR/server                                   "PID START RELEASE", if there is no unit
 //   DIR/server.log                               for plain processes
 //   DIR/job.log, job.failed, lock, silent        state of the restart job (restart.sh)
@@ -67,6 +68,7 @@ class HostExecutor final : public Executor {
   base::Result<void> keep_alive() override;
   base::Result<bool> runs(const base::ProcessId& id) override;
   base::Result<ServerExit> find_exit(const base::ProcessId& id) override;
+  base::Result<void> remove_unneeded_secrets(bool is_retired) override;
   std::vector<std::string> manual_follow_ups() override;
   void add_runbook_details(plan::ExecutorSpec& spec) override;
   std::string read_output(int lines) override;
@@ -129,6 +131,7 @@ class HostExecutor final : public Executor {
   base::Result<UnitBinary> unit_binary(const std::string& planned_version = {});
   base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();
+  SystemdUnit parse_unit(const HostResponse& response) const;  // of the verb `unit`
   void remember_identity(const HostResponse& response);
   base::Result<void> check_own_config();  // call before running a server as natsctl's own user
   base::Result<std::string> login();
@@ -141,6 +144,9 @@ class HostExecutor final : public Executor {
   bool is_other_user(const std::string& user) const;
   base::Result<ServerContext> next_context();
   base::Result<ServerContext> start_command_context(ServerContext server);
+  void read_config(const nats::Environment& variables);
+  base::Result<bool> supplies_environment(const ServerContext& server);
+  base::Result<ServerContext> context_to_store(const ServerContext& server);
   base::Result<std::optional<ServerContext>> context_to_record(const base::ProcessId& id);
   base::Result<void> record_context(const base::ProcessId& id);
   HostQuery context_writer() const;
@@ -165,7 +171,8 @@ class HostExecutor final : public Executor {
   std::string login_;                // natsctl's UID on the host; set by facts()
   std::string identity_;             // the server's last known identity; see privileges.sh
   bool has_job_ = false;             // start() has yet to report the result of the last restart job
-  bool was_reachable_ = false;       // the host was reachable before, so retries are worthwhile
+  bool has_started_process_ = false;  // has started the server with its stored environment
+  bool was_reachable_ = false;        // the host was reachable before, so retries are worthwhile
   std::map<std::string, std::string> packages_;  // results of find_package(), by version
 };
 

@@ -351,6 +351,11 @@ remove_path() { # PATH: a directory is emptied by its owner
   root remove "$1"
 }
 
+# DIR: removes what an interrupted op_write has left there, which may be a secret
+remove_drafts() {
+  for draft in $(with_file "$1" ls -Aq 2>/dev/null | grep -x '[^ ]*[.][0-9][0-9]*[.]part'); do root remove "$1/$draft"; done
+}
+
 remove_if_empty() { inspect "$2" ls -Aq && [ -z "$reply" ] && operate_as "$1" remove "$2" || :; } 2>/dev/null # IDENTITY DIRECTORY
 
 # IDENTITY FILE BYTES PART -> that part of the file, as that user. Without an identity, nobody else may be able to change the file or its
@@ -667,6 +672,7 @@ verb_record() {
 verb_select() {
   arg_dir=$1 arg_unit=$2 arg_version=$3
   [ -z "$arg_unit" ] || remember_program "$arg_dir" "$arg_unit"
+  remove_drafts "$arg_dir"
   select_release "$arg_dir" "$arg_version"
 }
 
@@ -680,6 +686,8 @@ verb_activate() {
   node_directory=$arg_dir
   [ -z "$arg_unit" ] || install_release "$@"
   select_release "$arg_dir" "$arg_version"
+  # A runbook has saved these for a switch of releases that is now obsolete.
+  ! exists "$arg_dir/environ" || root remove "$arg_dir/environ" "$arg_dir/arguments"
   [ -z "$arg_unit" ] || root remove "$arg_dir/activating"
 }
 
@@ -1001,6 +1009,7 @@ verb_forget() {
   arg_dir=$1
   wait_for_job "$arg_dir"
   exists "$arg_dir" || return 0
+  remove_drafts "$arg_dir"
   set --
   for name in job.failed current previous releases server context server.log program activating held attributes job.log lock silent temporary; do
     set -- "$@" "$arg_dir/$name"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/systemd_unit.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "platform/audit.h"
 #include "platform/host/process_audit.h"
@@ -114,27 +115,9 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
   }
 }
 
-// Splits a command line into words and expands $NAME and ${NAME}. `systemctl show` omits quotes, so
-// an argument with spaces looks like several arguments.
-// Source: systemd.service(5), COMMAND LINES.
-std::vector<std::string> expanded_words(std::string line, const ServerContext& context) {
-  static const std::regex variable(R"(\$\$|\$\{(\w+)\}|\B\$(\w+)(?!\S))");
-  std::string text;
-  for (std::smatch match; std::regex_search(line, match, variable); line = match.suffix().str()) {
-    const auto name = match.str(1) + match.str(2);
-    text += match.prefix().str() + (name.empty() ? "$" : context.variables()(name).value_or(""));
-  }
-  return base::split(text + line, ' ');
-}
-
 void check_arguments(AuditReport& report, const SystemdUnit& unit) {
-  static const std::regex command(R"(argv\[\]=(.*) ; ignore_errors=)");
-  std::smatch match;
-  const auto& running = unit.running_context.arguments;
-  if (running.empty() || !std::regex_search(unit["ExecStart"], match, command)) return;
-
-  auto next = expanded_words(match[1], unit.running_context);
-  auto now = base::split(base::join(running, " "), ' ');
+  auto next = unit.arguments(unit.running_context);
+  auto now = base::split(base::join(unit.running_context.arguments, " "), ' ');
   for (auto* words : {&next, &now}) {
     for (auto& word : *words)
       std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
@@ -239,29 +222,6 @@ std::string take_value(std::string_view& text, char end) {
   return quote ? value : std::string(base::trim(value));
 }
 
-// Returns the variables that the unit sets. Its files override Environment=.
-std::map<std::string, std::string> variables_of(const SystemdUnit& unit) {
-  std::map<std::string, std::string> variables;
-  for (std::string_view text = unit["Environment"]; !text.empty();) {
-    const auto word = take_value(text, ' ');
-    if (const auto equals = word.find('='); equals != word.npos)
-      variables[word.substr(0, equals)] = word.substr(equals + 1);
-  }
-
-  static const std::regex assignment(R"(\s*(\w+)\s*=)");
-  for (std::string_view text = unit.environment_files; !text.empty();) {
-    const std::string line(text.substr(0, text.find('\n')));
-    std::smatch name;
-    if (std::regex_search(line, name, assignment, std::regex_constants::match_continuous)) {
-      text.remove_prefix(name.str().size());
-      variables[name[1]] = take_value(text, '\n');
-    } else {
-      text.remove_prefix(std::min(line.size() + 1, text.size()));
-    }
-  }
-  return variables;
-}
-
 // Returns whether systemd or a shell sets the variable by itself.
 // Source: systemd.exec(5), ENVIRONMENT VARIABLES IN SPAWNED PROCESSES.
 bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
@@ -288,7 +248,7 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
     return;
   }
 
-  const auto next = variables_of(unit);
+  const auto next = unit.variables();
   std::vector<std::string> changes;
   for (const auto& [name, value] : next) {
     const auto now = running.find(name);
@@ -326,8 +286,48 @@ const std::string& SystemdUnit::operator[](const std::string& property) const {
   return at == properties.end() ? kEmpty : at->second;
 }
 
+std::map<std::string, std::string> SystemdUnit::variables() const {
+  std::map<std::string, std::string> found;
+  for (std::string_view text = (*this)["Environment"]; !text.empty();) {
+    const auto word = take_value(text, ' ');
+    if (const auto equals = word.find('='); equals != word.npos)
+      found[word.substr(0, equals)] = word.substr(equals + 1);
+  }
+
+  static const std::regex assignment(R"(\s*(\w+)\s*=)");
+  for (std::string_view text = environment_files; !text.empty();) {
+    const std::string line(text.substr(0, text.find('\n')));
+    std::smatch match;
+    if (std::regex_search(line, match, assignment, std::regex_constants::match_continuous)) {
+      text.remove_prefix(match.str().size());
+      found[match[1]] = take_value(text, '\n');
+    } else {
+      text.remove_prefix(std::min(line.size() + 1, text.size()));
+    }
+  }
+  return found;
+}
+
+// Source: systemd.service(5), COMMAND LINES.
+std::vector<std::string> SystemdUnit::arguments(const ServerContext& context) const {
+  static const std::regex start(R"(argv\[\]=(.*) ; ignore_errors=)");
+  static const std::regex variable(R"(\$\$|\$\{(\w+)\}|\B\$(\w+)(?!\S))");
+  std::smatch match;
+  if (!std::regex_search((*this)["ExecStart"], match, start)) return {};
+  std::string line = match[1];
+  std::string text;
+  for (; std::regex_search(line, match, variable); line = match.suffix().str()) {
+    const auto key = match.str(1) + match.str(2);
+    text += match.prefix().str() + (key.empty() ? "$" : context.variables()(key).value_or(""));
+  }
+  auto words = base::split(text + line, ' ');
+  std::erase(words, "");
+  return words;
+}
+
 std::string SystemdUnit::command(const std::string& verb) const {
-  return fmt::format("{} {} {}", is_user_unit ? "systemctl --user" : "sudo systemctl", verb, name);
+  return is_user_unit ? base::printed_command({"systemctl", "--user", verb}, {name})
+                      : base::printed_command({"sudo", "systemctl", verb}, {name});
 }
 
 std::string SystemdUnit::change(const std::vector<std::string>& lines) const {

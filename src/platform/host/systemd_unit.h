@@ -26,6 +26,12 @@ struct SystemdUnit {
   static SystemdUnit read(std::string name, const std::vector<std::string>& lines);
   const std::string& operator[](const std::string& property) const;
 
+  // Returns the variables that the unit sets. Its files override Environment=.
+  std::map<std::string, std::string> variables() const;
+  // Returns the words of ExecStart=, with the variables of `context`. systemd omits quotes, so an
+  // argument with spaces looks like several arguments.
+  std::vector<std::string> arguments(const ServerContext& context) const;
+
   // Returns the systemctl command line that applies `verb` to this unit. For example, "enable"
   // yields "sudo systemctl enable nats.service".
   std::string command(const std::string& verb) const;
