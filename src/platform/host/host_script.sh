@@ -266,9 +266,23 @@ find_supervisor() {
   done
 }
 
+# PID: find_pid_files for a server of root. Root only lists the files of root and the operator, outside the private directories of other
+# users. Those of other users count if everybody can read them.
+find_root_pid_files() {
+  peek "$1" cwd readlink && is_path "$reply" || reply=/run
+  server=$1
+  set -- timeout 5 find /run/ "${reply%/}/" -xdev -mindepth 1 -maxdepth 2 -name "*$newline*" -prune -o \
+    -type d ! -user 0 ! -user "$own_user" ! -perm -005 -prune -o -name '*.pid' -type f -size -2
+  { as_user "$identity" env PATH="$PATH" "$@" \( -user 0 -o -user "$own_user" \) -print; "$@" -perm -004 -print; } | sort -u |
+    while IFS= read -r file; do
+      [ "$(with_file "$file" head -n 1 | tr -d ' \t')" != "$server" ] || ! resolve "$file" || echo "pid_file $reply"
+    done
+} 2>/dev/null
+
 # PID -> "pid_file FILE" for the files in /run and near its working directory that contain only its PID. Its user searches them.
 find_pid_files() {
   read_identity "$1" 2>/dev/null || return 0
+  ! is_root || [ "$user" != 0 ] || { find_root_pid_files "$1"; return; }
   as_user "$identity" env PATH="$PATH" timeout 5 find /run/ "/proc/$1/cwd/" -xdev -maxdepth 2 -name '*.pid' -type f -size -2 \
     -exec sh -c 'for at; do line=; read -r line <"$at"; [ "$line" != "$0" ] || readlink -f "$at"; done' "$1" {} + 2>/dev/null |
     sed 's/^/pid_file /'

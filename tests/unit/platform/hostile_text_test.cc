@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes each source of text that the server's user controls hostile, and runs every verb of the host
 // script (I30). Also attacks the channel between the worker and root.sh.
+#include "base/files.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "platform/host/host_script.h"
@@ -8,7 +9,10 @@
 #include "tests/support/temp_dir.h"
 
 #include <regex>
+#include <set>
+#include <sstream>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -22,7 +26,9 @@ top=$PWD host_script=$2 state=$PWD/state nl='
 '
 as_user='setpriv --reuid 4711 --regid 4711 --clear-groups'
 mkdir bin && ln -s "$(command -v "$3")" bin/sh && install -m 666 /dev/null ran
-for at in /etc/systemd /var/tmp /run; do [ ! -d $at ] || [ "${top#$at}" != $top ] || mount -t tmpfs none $at; done
+for at in /etc/systemd /var/tmp /run; do [ ! -d $at ] || mount -t tmpfs none $at; done
+[ -d $top ] || { mkdir -p $top && mount --no-canonicalize --bind . $top && cd $top; }
+install -m 666 /dev/null /run/t && install -m 666 /dev/null verb
 program() { { echo '#!/bin/sh'; cat; } | install /dev/stdin bin/$1; }
 program mark <<END
 echo "\$(id -u) ran a payload in \$(cat $top/verb)" >>$top/ran
@@ -32,7 +38,14 @@ option='for word; do case $word in --) break ;; --eval*) mark ;; esac; done'
 program rpm <<END
 $option; case \$* in *'%(mark'*) mark ;; esac; exit 1
 END
-for name in dpkg-query apt-cache getcap docker; do echo "$option; exit 1" | program $name; done
+for name in apt-cache apt-get getcap needs-restarting; do echo "$option; exit 1" | program $name; done
+echo "$option; [ \$1 = -L ] && echo /missing/bin/nats-server" | program dpkg-query
+echo "$option; [ \$2 = exec ] && exec /bin/cat $top/own/nats/nats.conf" | program docker # what the container has printed
+install -m 4755 "$(command -v setpriv)" /run/setpriv
+program sudo <<'END'
+[ $1 = -n ] && shift || { read -r _ && shift 4; }
+exec /run/setpriv --reuid 0 --regid 0 --clear-groups env SUDO_UID=4712 "$@"
+END
 echo "$option; exec /bin/cat $top/own/nats/nats.conf" | program journalctl # what the server has logged
 echo "$option; case \$1 in show) exec /bin/cat $top/unit ;; esac" | program systemctl
 # PATTERN: a user can write to the output of its own processes. All of them are started by setsid.
@@ -44,6 +57,13 @@ END
 }
 PATH=$top/bin:$PATH
 host() { echo "$*" >verb; sh -c 'script=$1; shift; eval "$script"' natsctl "$host_script" own "$state" "$@"; }
+# PRIVILEGES VERB WORD...: as an operator whose directory and variables come from the server's user
+operator() (
+  echo "$*" >verb && privileges=$1 && shift && cd "/run/nats/$label.d"
+  exec setpriv --reuid 4712 --regid 4712 --clear-groups env "A=$word" sh -c 'script=$1; shift; eval "$script"' natsctl "$host_script" $privileges "$state" "$@"
+)
+# VERB KIND REVISION WORD...: natsctl writes back what it has read
+store() { { cat $top/record; printf '\nnatsctl-end\n'; } | host "$@"; }
 
 # The sources can change these variables before `serve` starts the server.
 home=$top/own/nats real=$top/own/nats name=nats-server word=plain
@@ -53,26 +73,72 @@ serve() {
   install -o 4711 -g 4711 -m 775 /bin/dash $home/nats-server
   for file in nats.conf env pid temporary; do printf '%s\n' "${content-}" "include ${content-x}" | install -o 4711 /dev/stdin $home/$file; done
   install -D /bin/true state/releases/2.1.0/nats-server
+  label=${log-log} label=${label#./}
+  printf %s "${content-record}" >record && revision=$(sha256sum <record | cut -c-64)
+  for at in natsctl natsctl.history; do
+    for suffix in a "$label"; do
+      install -d -o 4711 -m 700 "/var/tmp/$at-4222@any.$suffix" && install -o 4711 record "/var/tmp/$at-4222@any.$suffix"
+    done
+  done
   mkfifo -m 666 input ready
-  (cd "$real" && exec $as_user env "A=$word" /bin/bash -c 'exec -a "$0" "$@"' "${first-$home/nats-server}" $home/nats-server \
-    -c "printf %s \"\$1\" >/proc/self/comm; exec 4>$top/ready; echo >&4; read -r _" "$word" "$name" >"${log-log}" 2>&1) <input &
+  listen='$^F = 9; socket(S, 2, 1, 0) && bind(S, pack("Snx12", 2, 4222)) && listen(S, 1) && exec { shift } @ARGV'
+  (cd "$real" && exec $as_user env "A=$word" perl -e "$listen" -- $home/nats-server "${first-$home/nats-server}" \
+    -c "printf %s \"\$1\" >/proc/self/comm; exec 4>$top/ready; echo >&4; read -r _" "$word" "$name" >"${log-log}" 2>&1 5>&1) <input &
   pid=$!
   exec 8>input
   read -r _ <ready
+  install -d -o 4711 /run/nats "/run/nats/$label.d"
+  install -o 4711 record /run/nats/content.pid
+  echo $pid | install -o 4711 /dev/stdin "/run/nats/$label.pid"
+  echo $$ | install -o 4711 /dev/stdin "/run/nats/$label of root.pid"
   start=$(sed -n '$s/.*) //p' /proc/$pid/stat | cut -d' ' -f20)
   printf '%s\n' MainPID=$pid LoadState=loaded User=4711 "EnvironmentFiles=$home/env (ignore_errors=no)" \
     FragmentPath=$home/nats.conf "ExecStart={ path=${wrapper-$home/nats-server} ; argv[]=x -c $home/nats.conf ; }" >unit
-  unit="$state 1 0 $home/pid nats.service" plain="$state 1 0 $home/pid" user=4711:4711::0
+  unit="$state 4222 ? $home/pid nats.service" plain="$state 4222 ? $home/pid" user=4711:4711::0
+  set -f
 }
 )sh";
 
-// One call in each line. Most fail on such a host, and then they must fail without running a payload.
-constexpr const char* kCallAllVerbs = R"sh(
+// One call in each line. Many fail on such a host, and then they must fail without running a payload.
+// The calls of each constant do not depend on those of another.
+constexpr const char* kCallSearches = R"sh(
+host facts $plain '' 2
+host supervisor $pid
+host supervisor $$
+)sh";
+
+// The server's user, then root, then the handover from root, a server that is down, and a container.
+constexpr const char* kCallRecordVerbs = R"sh(
+for verb in run-record history; do
+  host $verb process read '' 4222 '' 2 $state $home/nats.conf
+  store $verb process $revision '' 4222 '' 2 $state $home/nats.conf
+  store $verb process '' 0 4222 '' 2 $state $home/nats.conf
+  host $verb process read '' 4222 '' 2 $state $home/nats.conf
+  store $verb process $revision '' 4222 '' 2 $state $home/nats.conf
+  host $verb process read '' 1 '' 2 $state $home/nats.conf
+  store $verb container '' '' nats $home/pid
+  host $verb container read '' nats $home/pid
+done
+)sh";
+
+constexpr const char* kCallEngineVerbs = R"sh(
+host engine-host docker
+host engine 5 docker --host=unix:// exec abc "/$word" --signal reload=1
+printf '%s\n%s' 'said=$(root engine "" docker --host=unix:// exec abc "$1" --signal reload=1)' '# end' | host restart-container "/$word"
+)sh";
+
+constexpr const char* kCallAsOperator = R"sh(
+operator own unit-of $pid $home/nats-server
+operator sudo environment
+printf '%s\n' "${word%%"$nl"*}" | operator sudo-password install $state 2.1.0 true
+)sh";
+
+constexpr const char* kCallOtherVerbs = R"sh(
 host servers
 host unit-of $pid $home/nats-server
-host supervisor $pid
 host all 7 facts $unit 2 1 found-context
-host context $pid $start
+host context $pid $start >context
+host write $state/context 600 0 <context
 host unit nats.service
 host keep $pid $start $state/releases/2.0.0/nats-server $state nats.service
 host select $state nats.service 2.0.0
@@ -83,24 +149,26 @@ host installed $state nats.service
 host directory $unit
 host offer $unit 2.1.0
 host stage-package $state nats.service 2.1.0 nats=1 2.0.0 wait
+host stage-package $state '' 2.3.0 nats=1 '' wait
+host append $state/releases/2.2.0/upload-a.part 0 0 <record
+host commit $state/releases/2.2.0/upload-a.part $state/releases/2.2.0/nats-server $revision
 host size $home/nats.conf
 host digest $home/nats.conf
 host changed $home/nats.conf
 host own-config $home/nats.conf
 host read $unit '' $home/nats.conf 1000 0
 host boot nats.service $home
-host run-record process read '' 1 '' 2 $state $home/nats.conf
-host run-record container read '' nats $home/pid
-host history process read '' 1 '' 2 $state $home/nats.conf
-host history container read '' nats $home/pid
 printf '%s\n' 'rename none copy L2E= bmV3' end | host change-files $state $pid nats.service process keep a '' '' $home/nats.conf
+printf '%s\n' 'rename none copy L2E= bmV3' end | host change-files $state $pid nats.service process replace a '' '' $home/temporary
 host project-file $home/nats.conf
 host replace-project-file $home/nats.conf ''
 host compose-owner $home unix:// -f $home/nats.conf
 host compose $home unix:// -f $home/nats.conf up
 host container-ports / $pid
 host follow $state $pid 0001 signal CONT $pid
+host watch-routes 1 $state $pid 0001 signal CONT $pid
 host run $user ''
+echo : | host run $user $state/releases/2.1.0/nats-server
 host execute $user cat $home/env
 host try ''
 host log $state 5
@@ -110,28 +178,30 @@ host journal nats.service 5 cat
 host log-unit nats.service 5
 host unit-file nats.service
 host unit-files nats.service
+host drop-in nats.service <record
 host retire nats.service
 host reinstate nats.service
 host server-id 4222 '' ''
 host prepare $state $home 4711 4711
 host install $state 2.1.0 "cat $home/env"
 host maintain "cat $home/env"
-host engine-host docker
 host signal $unit 2 $pid $start CONT ''
 host activate $state nats.service 2.1.0 wait
 host started $unit 2
 host start $unit 2
+printf '# end' | host start $plain '' 2 0 0 INT 1 4711 '' command ''
 host restart $unit 2 $pid $start KILL 1 '' '' unit start
+printf '# end' | host start $plain '' 2 0 0 INT 1 4711 '' process 0 A
 host remove $home/env
 host settle $state
 host sweep $state 1
 host forget $state
 )sh";
 
-// These verbs only pass on what natsctl sends them, or only run within one of those above.
-constexpr const char* kOtherVerbs =
-    "append commit container-job drop-in engine environment job restart-container watch-routes "
-    "write";
+std::string all_calls() {
+  return std::string(kCallSearches) + kCallRecordVerbs + kCallEngineVerbs + kCallAsOperator +
+         kCallOtherVerbs;
+}
 
 // The verbs that depend most on the output of the user's processes
 constexpr const char* kCallBinaryVerbs = R"sh(
@@ -140,6 +210,7 @@ host program $state nats.service 2.1.0
 )sh";
 
 // Values of $text
+constexpr const char* kCommand = R"sh('$(mark)')sh";  // has no syntax error that would end an eval
 constexpr const char* kOption = R"sh('--eval=%(mark)')sh";
 constexpr const char* kLines =
     R"sh("PATH[\$(mark)] 1$nl%(mark) \`mark\` '\$(mark)' \"\$(mark)\" *$nl--eval")sh";
@@ -147,6 +218,9 @@ constexpr const char* kLastNumber = R"sh('0 0 +PATH[$(mark)]')sh";
 constexpr const char* kFirstNumber = R"sh('1+PATH[$(mark)] 1')sh";
 constexpr const char* kMacroPath = R"sh('/%(mark)')sh";
 constexpr const char* kOversized = R"sh($(printf '%0100000d\n' 1; echo 'PATH[$(mark)]'))sh";
+
+// Puts $text into the contents and names of files, and into the arguments and variables of processes.
+constexpr const char* kAllSources = "content=$text log=./$text word=$text name=$text";
 
 struct HostileHost {
   std::string shell;
@@ -174,7 +248,7 @@ struct HostileHost {
   // `source` is a script that puts $text into one source. Fails and lists the payloads that ran.
   base::CommandResult try_attack(const std::string& text,
                                  const std::string& source,
-                                 const char* calls) const {
+                                 const std::string& calls) const {
     return run("text=" + text + "\nprintf '%s\\n' \"$text\" >text\n" + source +
                "\nserve; set +e\n{" + calls +
                "} >out 2>&1 </dev/null\n! grep . ran && grep -q \"^pid $pid\" out");
@@ -182,17 +256,25 @@ struct HostileHost {
 
   void attack(const std::string& text,
               const std::string& source,
-              const char* calls = kCallAllVerbs) const {
+              const std::string& calls = all_calls()) const {
     const auto result = try_attack(text, source, calls);
     CHECK_MESSAGE(result.ok(), shell, ": ", source, " with ", text, ": ", result.output);
   }
 };
 
 bool can_make_hostile_host(const std::string& shell) {
-  const auto probe = base::run_command(
-      {{"unshare", "--mount-proc", "--net", "--pid", "--fork", "which", "dash", "bash", shell}});
+  const auto probe = base::run_command({{"unshare",
+                                         "--mount-proc",
+                                         "--net",
+                                         "--pid",
+                                         "--fork",
+                                         "which",
+                                         "dash",
+                                         "bash",
+                                         "perl",
+                                         shell}});
   const bool is_possible = ::geteuid() == 0 && probe && probe->ok();
-  if (!is_possible) support::skip("requires root, namespaces and " + shell);
+  if (!is_possible) support::skip("requires root, namespaces, Perl and " + shell);
   return is_possible;
 }
 
@@ -218,19 +300,122 @@ void attack_with_files(const std::string& shell) {
   if (!can_make_hostile_host(shell)) return;
   HostileHost{shell}.attack(kLines, "real=$top/own/$text");
   HostileHost{shell}.attack(kLines, "content=$text");
+  HostileHost{shell}.attack(kCommand, kAllSources);
+}
+
+// Runs all calls, and returns the verbs, the operations of root, and the functions for records and for
+// sudo that have not run. The script must fit into one argument, so each prints only its number.
+std::set<std::string> find_unreached_functions(const std::string& script) {
+  const std::regex definition(
+      R"(\n((verb_|op_)\w+|\w+_(record|directories|sudo|pid_files))\(\) *[{(])");
+  std::vector<std::string> names;
+  std::string traced;
+  std::size_t copied = 0;
+  for (std::sregex_iterator at(script.begin(), script.end(), definition), end; at != end; ++at) {
+    const auto body = static_cast<std::size_t>(at->position() + at->length());
+    traced += script.substr(copied, body - copied) + " echo " + std::to_string(names.size()) +
+              " >>/run/t;";
+    copied = body;
+    names.push_back(at->str(1));
+  }
+  const HostileHost host{"dash", traced + script.substr(copied)};
+  host.attack(kCommand, kAllSources, all_calls() + "cp /run/t reached\n");
+
+  std::set<std::string> unreached(names.begin(), names.end());
+  std::istringstream reached(base::read_or_empty(host.dir / "reached"));
+  for (std::size_t number = 0; reached >> number;)
+    unreached.erase(names.at(number));
+  return unreached;
+}
+
+struct PlantedFault {
+  std::string place;  // code of the script
+  std::string fault;  // is inserted after it
+  const char* calls;
+  std::string verb;  // whose call must run the payload
+};
+
+std::vector<PlantedFault> planted_faults() {
+  return {
+      {"\nverb_history() {",
+       R"sh( eval "echo $(access_document natsctl.history "$@")"; return;)sh",
+       kCallRecordVerbs,
+       "history process read"},
+      {"[ ! -e record ] || cat record",
+       R"sh(; eval "echo $(cat record)")sh",
+       kCallRecordVerbs,
+       "history container read"},
+      {"[ ! -e record ] || cat record",
+       R"sh(; eval "echo $(cat record)")sh",
+       kCallRecordVerbs,
+       "run-record process read"},
+      {"\nwrite_record() {\ntext=$(cat)",
+       R"sh(; (eval "echo $text") >&2)sh",
+       kCallRecordVerbs,
+       "history process"},
+      {"access_record $worker read; return; }\ninput=$(cat)",
+       R"sh(; (eval "echo $input"))sh",
+       kCallRecordVerbs,
+       "history process"},
+      {"\nfind_directories() {",
+       R"sh( eval "echo $(echo $(ls /var/tmp))" >&2;)sh",
+       kCallRecordVerbs,
+       "history process read"},
+      {R"sh(ask first_descriptors "$@" 2>/dev/null)sh",
+       R"sh(; eval ": \"$reply\"")sh",
+       kCallSearches,
+       "facts"},
+      {R"sh(read -r line <"$at";)sh", R"sh( eval ": $line";)sh", kCallSearches, "supervisor"},
+      {R"sh(while IFS= read -r file; do)sh",
+       R"sh( eval ": $file";)sh",
+       kCallSearches,
+       "supervisor 1"},
+      {"\nverb_engine() {",
+       R"sh( eval ": $(root engine "$@")"; return;)sh",
+       kCallEngineVerbs,
+       "engine"},
+      {"\nexec) ", R"sh(eval ": $6"; )sh", kCallEngineVerbs, "restart-container"},
+      {"\nrun_sudo() {",
+       R"sh( eval ": $sudo_password";)sh",
+       kCallAsOperator,
+       "sudo-password install"},
+      {R"sh(export -p; quote "$PWD";)sh", " quoted=$PWD;", kCallAsOperator, "sudo environment"},
+  };
 }
 
 }  // namespace
 
 TEST_SUITE("platform: hostile text") {
-  TEST_CASE("the hostile text tests consider every verb of the host script") {
+  TEST_CASE("the hostile text tests run every verb and every operation of root") {
+    if (!can_make_hostile_host("dash")) return;
+    // A verb that no call runs shows that the test would notice one.
+    const auto unreached =
+        find_unreached_functions(std::string("\nverb_added() { :; }\n") + platform::host_script());
+    CHECK(base::join({unreached.begin(), unreached.end()}, " ") == "verb_added");
+  }
+
+  TEST_CASE("a fault that is planted in the records, a search, the engine or sudo runs a payload") {
+    if (!can_make_hostile_host("dash")) return;
     const std::string script = platform::host_script();
-    const std::string calls = std::string(kCallAllVerbs) + " " + kOtherVerbs + " ";
-    const std::regex definition(R"(\nverb_(\w+)\(\))");
-    for (std::sregex_iterator at(script.begin(), script.end(), definition), end; at != end; ++at) {
-      const auto verb = std::regex_replace(at->str(1), std::regex("_"), "-");
-      CHECK_MESSAGE(std::regex_search(calls, std::regex(" " + verb + "\\s")), verb);
+    for (const auto& [place, fault, calls, verb] : planted_faults()) {
+      REQUIRE_MESSAGE(script.contains(place), place);
+      const auto result =
+          HostileHost{"dash", base::replace_all(script, place, place + fault)}.try_attack(
+              kCommand, kAllSources, calls);
+      CHECK_MESSAGE(
+          result.output.contains("ran a payload in " + verb), place, fault, result.output);
     }
+  }
+
+  TEST_CASE("root reads no private PID file of another user") {
+    if (!can_make_hostile_host("dash")) return;
+    const auto result = HostileHost{"dash"}.run(R"sh(serve
+pid_file() { echo $$ | install -m $1 -o $2 /dev/stdin /run/$3.pid; } # MODE OWNER NAME
+install -d -m 700 -o 4712 /run/closed && install -d -m 700 /run/root
+pid_file 600 4712 private; pid_file 644 4712 closed/private; pid_file 600 0 closed/hidden
+pid_file 644 4712 public; pid_file 600 0 root/own
+host supervisor $$ | sed -n 's,^pid_file /run/,,p' | sort)sh");
+    CHECK(result.output == "nats/log of root.pid\npublic.pid\nroot/own.pid\n");
   }
 
   TEST_CASE("the hostile text reaches the verbs that read a unit's log or file") {
