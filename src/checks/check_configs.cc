@@ -32,12 +32,11 @@ const findings::Kind kConfigEdited(
      .why = "The server will load the edited config, and natsctl cannot tell exactly what has "
             "changed.",
      .explanation =
-         "The files on disk do not match the digest that the server reports for its config. Before "
-         "2.11, servers report no digest. For them, a config counts as edited if a file was "
-         "written "
-         "after the server loaded it, unless natsctl has seen the same content earlier in the run. "
-         "If you know that the content is unchanged, accept the risk.\n\nServers do not expose "
-         "secrets, permissions and many other settings, "
+         "The files on disk do not match the digest that the server reports for its config. "
+         "Servers before 2.11 report no digest. For them, a file counts as edited if it was "
+         "written after the server loaded it, unless natsctl has seen the same content earlier in "
+         "the run. If you know that the content is unchanged, accept the risk.\n\n"
+         "Servers do not expose secrets, permissions and many other settings, "
          "so natsctl cannot tell whether the edit changes them. A client that loses a permission "
          "may go unnoticed, because the server stays healthy.\n\nDisruptive changes that are "
          "visible in monitoring are reported as `disruptive-config-change` and must be accepted "
@@ -50,8 +49,8 @@ const findings::Kind kConfigMaybeEdited(
      .explanation =
          "Servers before 2.11 report no config digest, and the timestamps do not show an edit: "
          "either they are unknown, or only the owner, mode or name of a file or directory has "
-         "changed since the server loaded its config.\n\nnatsctl still compares the files with "
-         "everything the server exposes, such "
+         "changed since the server loaded its config.\n\n"
+         "natsctl still compares the files with everything the server exposes, such "
          "as limits and connected users, and reports disruptive differences as "
          "`disruptive-config-change`. "
          "The run stops if previously connected clients fail to authenticate."});
@@ -62,9 +61,8 @@ const findings::Kind kConfigRejected(
      .why = "The server would not start with this config.",
      .explanation = "natsctl validates each config by running `nats-server -t` with the target "
                     "version and the server's own flags. It also checks for errors that a server "
-                    "detects only at startup, "
-                    "such as a missing directory for its log or PID file. The running server is "
-                    "unaffected, because it loaded an earlier config.",
+                    "detects only at startup, such as a missing directory for its log or PID file. "
+                    "The running server is unaffected, because it loaded an earlier config.",
      .source = "nats-server server/server.go, validateOptions"});
 
 namespace {

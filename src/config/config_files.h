@@ -14,8 +14,8 @@
 // Validates the config files on a host, and detects whether the running server has loaded them.
 namespace config {
 
-// Validates the node's config with `binary -t`. Returns the reason for rejection, or an empty
-// string if the config is valid. `binary` is a path on the node's host if the platform has its own
+// Validates the node's config with `binary -t` and its flags. Returns the reason for rejection, or an
+// empty string if it is valid. `binary` is a path on the node's host if the platform has its own
 // file system (has_foreign_paths), and a local path otherwise. An error means that the test could
 // not be run, not that the config is invalid.
 base::Result<std::string> find_rejection(platform::Executor& executor,

@@ -43,8 +43,8 @@ class HostAccess {
   virtual plan::fs::path path_on_host(const plan::fs::path& file) { return file; }
 
   // Returns when the file was last written or replaced, rounded up if timestamps have one-second
-  // resolution. Returns ErrorCode::not_found if the file does not exist; any other error means that
-  // the time is unknown.
+  // resolution, or WallTime::max() if the running server cannot see the new file yet. Returns
+  // ErrorCode::not_found if the file does not exist; any other error means that the time is unknown.
   virtual base::Result<base::WallTime> change_time(const plan::fs::path& file);
   virtual base::Result<void> write_file(const plan::fs::path& file,
                                         const std::string& text,
