@@ -9,9 +9,7 @@
 #include "config/config_digest.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
-#include "nats/arguments.h"
 #include "nats/config_parser.h"
-#include "nats/config_writer.h"
 #include "platform/config_test_arguments.h"
 #include "platform/fact_cache.h"
 #include "platform/platform.h"
@@ -69,19 +67,6 @@ base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
 
 bool may_use_environment(const std::string& config) {
   return config.contains('$') || config.contains("include");
-}
-
-// Returns the node's flags, with each TLS file at the path that `move` returns for it.
-std::vector<std::string> with_moved_tls_files(const plan::Node& node,
-                                              const ConfigEditor::Replace& move) {
-  std::vector<std::string> args;
-  for (auto argument : nats::parse_arguments(node.args)) {
-    const auto& name = argument.name;
-    if ((name == "tlscert" || name == "tlskey" || name == "tlscacert") && !argument.value.empty())
-      argument.words = {"--" + name, move(absolute_path(node, argument.value).string())};
-    args.append_range(argument.words);
-  }
-  return args;
 }
 
 // Like has_same_digest(), but computes the digest of the files itself. That also works where `-t`
@@ -170,23 +155,18 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   platform::Files files;
   std::map<std::string, std::string> originals;
   auto trial = config;
-  const auto move = [&](const std::string& path) {
+  ConfigEditor(trial).replace_paths([&](const std::string& path) {
     const auto* text = config.new_text_of(path);
     if (!text) return path;
     auto moved = fmt::format("{}{}.pem", directory, files.size());
     files[moved] = *text;
     originals[moved] = path;
     return moved;
-  };
-  ConfigEditor(trial).replace_paths(move);
+  });
 
-  // The flags stay flags, because a file may not combine all that a file and flags may.
-  auto tested = node;
-  tested.config = directory + "test.conf";
-  tested.args = with_moved_tls_files(node, move);
-  auto tree = trial.tree_without_flags();
-  if (const auto* operators = trial.tree().find("operator")) *tree.find("operator") = *operators;
-  files[tested.config] = nats::write_config(tree);
+  // The file has the values of the flags, because `-t` before 2.15.3 ignores those for TLS.
+  const plan::Node tested{.config = directory + "test.conf"};
+  files[tested.config] = trial.text();
   const auto outcome = TRY(executor.run_with_files(test_command(tested, binary), files));
   auto reason = std::regex_replace(
       rejection_in(outcome), std::regex(tested.config.string() + R"(:\d+:\d+: )"), "");

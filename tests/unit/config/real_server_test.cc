@@ -51,22 +51,22 @@ TEST_SUITE("config: real servers") {
               .empty());
   }
 
-  TEST_CASE("a new config is tested with flags that no config file could have") {
+  TEST_CASE("a new config is tested together with the server's flags") {
     const support::TempDir dir;
-    const std::string text = "accounts { APP { users: [ { user: app, password: a } ] } }\n";
-    const plan::Node node{.name = "A",
-                          .config = dir.file("a.conf", text),
-                          .args = {"--user", "old", "--pass", "b"},
-                          .executor = {.dir = dir / "state"}};
-    const auto rejection_with = [&](const std::string& line) {
+    const auto rejection_with = [&](const std::vector<std::string>& args) {
+      const plan::Node node{.name = "A",
+                            .config = dir.file("a.conf", "ping_max: 3\n"),
+                            .args = args,
+                            .executor = {.dir = dir / "state"}};
       const auto next =
-          config::read_server_config(node, {.path = dir.file("new.conf", text + line)});
+          config::read_server_config(node, {.path = dir.file("new.conf", "ping_max: 7\n")});
       REQUIRE(next);
       return *config::find_rejection(
           *platform::make_executor(node), node, support::Release::real("2.15").binary, *next);
     };
-    CHECK(rejection_with("ping_max: 7\n") == std::string());
-    CHECK(rejection_with("prot: 1\n") == std::string(R"(nats-server: unknown field "prot")"));
+    CHECK(rejection_with({"-n", "A", "-js", "-sd", dir / "store"}) == std::string());
+    const auto pem = dir.file("a.pem", "no certificate");
+    CHECK(rejection_with({"--tlscert", pem, "--tlskey", pem}).contains("X509"));
   }
 
   TEST_CASE("natsctl computes the same config digest as nats-server") {
