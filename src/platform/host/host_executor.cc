@@ -246,7 +246,10 @@ Result<Facts> HostExecutor::facts() {
   has_partial_upload_ = response.is_set("partial");
   remember_identity(response);
   seen_process_ = response.process();
-  return read_facts(response, dir_);
+  auto found = read_facts(response, dir_);
+  // Without its environment, natsctl cannot start the process, as if it had never adopted it.
+  if (response.is_set("reduced") && node_.executor.start.empty()) found.active_release.clear();
+  return found;
 }
 
 Result<std::string> HostExecutor::ask_server_id() {

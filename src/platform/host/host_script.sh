@@ -413,6 +413,7 @@ verb_facts() {
   done
   find_identity "$arg_dir" "$pid" "$arg_unit"
   echo "identity $identity"
+  [ -n "$pid$arg_unit" ] || ! read_context "$arg_dir" || ! find_line 'reduced ' "$reply" || echo "reduced yes" # see stored_context.h
   start=
   [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
   [ -n "$start" ] || return 0

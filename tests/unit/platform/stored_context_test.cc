@@ -192,6 +192,7 @@ TEST_SUITE("platform: stored secrets") {
     }
     SUBCASE("natsctl does not start the server without it") {
       stop_foreign();
+      CHECK(facts().active_release.empty());
       const auto started = executor->start({args()});
       REQUIRE_FALSE(started);
       CHECK(started.error().what.contains("start the server manually"));
