@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
 #include "base/proc.h"
 #include "base/process.h"
 #include "net/listeners.h"
@@ -9,6 +10,8 @@
 #include "tests/support/other_shell.h"
 #include "tests/system/e2e/kills.h"
 #include "tests/system/e2e/testbed.h"
+
+#include <csignal>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -101,6 +104,28 @@ TEST_CASE(
   CAPTURE(back.text);
   CHECK(support::ended_with(back, run::Reason::rolled_back));
   as_before(options.from.version);
+}
+
+TEST_CASE("a finished reload leaves no environment on the hosts") {
+  const auto options = e2e::quick();
+  Testbed testbed(options);
+  const auto starter = testbed.file(
+      "start",
+      fmt::format("#!/bin/sh\nTOKEN=sesame exec {} \"$@\"\n", options.from.binary.string()));
+  fs::permissions(starter, fs::perms(0755));
+  for (const auto& node : options.members) {
+    testbed.manual_start(node, starter);
+    support::eventually(node + " answers", [&] { return testbed.answers(node); });
+    testbed.file("new/" + node + ".conf", testbed.config_of(node) + "\ndebug: true\n");
+  }
+  const auto result = testbed.natsctl(
+      {"reload", "--yes", testbed.before(), "--config", testbed.path("new/{node}.conf")});
+  REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+  for (const auto& node : options.members) {
+    const auto stored = base::read_or_empty(testbed.path("state/" + node + "/context"));
+    CHECK(stored.starts_with("user "));
+    CHECK_FALSE(stored.contains("sesame"));
+  }
 }
 
 TEST_CASE("a process context that cannot be reproduced fails check") {

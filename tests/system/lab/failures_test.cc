@@ -164,6 +164,32 @@ TEST_SUITE("exec: host failures") {
     CHECK(text.find("sesame") == std::string::npos);
   }
 
+  TEST_CASE("a unit's variables are not stored, and are known while its server is down") {
+    lab::Lab hosts(1);
+    lab::UnitHost host(hosts, "h1");
+    hosts.on("h1",
+             "install -D /dev/stdin /etc/systemd/system/nats-server.service.d/own.conf <<'END'\n"
+             "[Service]\nEnvironmentFile=/etc/nats.env\nEnvironment=\"A=sesame-1\"\nEND\n"
+             "echo B=sesame2 | install -m 600 /dev/stdin /etc/nats.env\n"
+             "echo 'server_tags: [$A, $B]' >>/etc/nats-server.conf");
+    host.node.config = "/etc/nats-server.conf";
+    host.again();
+    host.start_foreign();
+    const auto arguments = host.facts().running->command;
+    REQUIRE(host.executor->adopt(support::old_server().version));
+    const auto stored = hosts.on("h1", "cat " + (host.node.executor.dir / "context").string());
+    CHECK(stored.starts_with("user "));
+    CHECK_FALSE(stored.contains("sesame"));
+
+    host.stop_foreign();
+    host.again();
+    const auto context = host.executor->context();
+    REQUIRE(context);
+    CHECK(context->variables()("A") == "sesame-1");
+    CHECK(context->variables()("B") == "sesame2");
+    CHECK(context->arguments == arguments);
+  }
+
   TEST_CASE("a server that exits immediately is reported with its journal") {
     lab::Lab hosts(1);
     lab::UnitHost host(hosts, "h1");
