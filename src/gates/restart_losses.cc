@@ -359,7 +359,7 @@ class RestartComparison {
     }
     if (fewest.value_or(0) == 0) return std::nullopt;
     return RestartLoss{key,
-                       fmt::format("stream {} is missing {} that the other replicas have",
+                       fmt::format("stream {} is missing at least {} that the other replicas have",
                                    key,
                                    base::count_of(*fewest, "message")),
                        Kind::replica,
