@@ -62,6 +62,13 @@ bool is_mount_point(const Container& container, const std::string& path) {
   });
 }
 
+// Podman sends an empty archive for a file whose owner has no ID in the container's user namespace.
+// Observed with Podman 4.3.
+bool has_unmapped_owner(const Container& container, const Error& read_error) {
+  return read_error.code == ErrorCode::protocol &&
+         container.response["HostConfig"]["UsernsMode"].text() == "private";
+}
+
 // Compose dates the files that it copies into a container just before it starts that.
 bool was_copied_by_compose(const Container& container, const base::TarFile& file) {
   constexpr std::chrono::seconds kLongestStart(5);
@@ -89,8 +96,20 @@ ContainerFiles::ContainerFiles(Engine& engine, Executor& host, Container contain
 
 Result<std::string> ContainerFiles::read(const plan::fs::path& file) {
   auto found = read_container_file(engine_, container_, file);
-  if (!found) return std::move(found).error().in(container_.name);
-  return std::move(found->text);
+  if (found) return std::move(found->text);
+  if (!has_unmapped_owner(container_, found.error()))
+    return std::move(found).error().in(container_.name);
+
+  // The host is only asked for a path that the container cannot redirect.
+  const auto mounted = find_mounted(container_, file.lexically_normal());
+  if (!mounted.path.empty() && (mounted.is_read_only || is_mount_point(container_, file.string())))
+    return host_.read_file(mounted.path);
+  return Error(
+      ErrorCode::refused,
+      fmt::format("{}: {}: Podman cannot read a file whose owner is outside the container's "
+                  "user namespace; mount it read-only, or change its owner",
+                  container_.name,
+                  file.string()));
 }
 
 Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
@@ -137,7 +156,10 @@ std::vector<std::string> ContainerFiles::named_on_host(const FileChange& change,
 }
 
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
-  const auto found = TRY(read_container_file(engine_, container_, file));
+  auto read = read_container_file(engine_, container_, file);
+  if (!read && has_unmapped_owner(container_, read.error()) && is_mounted(container_, file))
+    read = base::TarFile{file.string(), ""};
+  const auto found = TRY(std::move(read));
   // The engine only reports the mtime, which can be preserved when a file is replaced.
   const Error unknown(ErrorCode::io,
                       file.string() + ": cannot determine when the file last changed");

@@ -81,7 +81,7 @@ void require_exit_0(containers::Natsctl& natsctl, const std::vector<std::string>
   REQUIRE_MESSAGE(done.exit_code == 0, done.text);
 }
 
-// One server, n, whose ports are published. `create` is a script that starts it.
+// One server, nats, whose ports are published. `create` is a script that starts it.
 struct LoneContainer {
   LoneContainer(const std::string& type, const std::string& create) : engine(type) {
     for (const auto* release : {&old_server(), &new_server()})
@@ -90,7 +90,7 @@ struct LoneContainer {
     natsctl.dir().file("limits.conf", "max_payload: 2000\n");
     natsctl.run_script(
         fmt::format("cd {0}; engine() {{ {1} {2}=unix://{3} \"$@\"; }}\n"
-                    "server='--name n -p 127.0.0.1:14222:4222 -p 127.0.0.1:18222:8222 {4}'\n{5}",
+                    "server='--name nats -p 127.0.0.1:14222:4222 -p 127.0.0.1:18222:8222 {4}'\n{5}",
                     natsctl.dir().path().string(),
                     type,
                     type == "podman" ? "--url" : "--host",
@@ -101,7 +101,7 @@ struct LoneContainer {
   }
 
   containers::Natsctl::CommandOutput run(std::vector<std::string> words) {
-    words.insert(words.end(), {"--container", "n", "--socket", engine.socket().string()});
+    words.insert(words.end(), {"--container", "nats", "--socket", engine.socket().string()});
     if (engine.type() == "podman") words.emplace_back("--podman");
     return natsctl.run(words);
   }
@@ -117,8 +117,8 @@ struct LoneContainer {
 // The server's user can read the copied files only as their owner.
 constexpr const char* kCopyConfig = R"(engine create --user 7 $server -c /etc/nats/nats.conf
 mkdir -p root/etc/nats && cp *.conf root/etc/nats
-tar -cC root --owner=7 --mode=400 etc/nats/nats.conf etc/nats/limits.conf | engine cp - n:/
-engine start n)";
+tar -cC root --owner=7 --mode=400 etc/nats/nats.conf etc/nats/limits.conf | engine cp - nats:/
+engine start nats)";
 
 }  // namespace
 
@@ -206,7 +206,7 @@ TEST_SUITE("containers: added files") {
         "$server -c /nats.conf");
     const auto done = server.upgrade();
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
-    const auto host = server.engine.get("/v4.0.0/libpod/containers/n/json")["HostConfig"];
+    const auto host = server.engine.get("/v4.0.0/libpod/containers/nats/json")["HostConfig"];
     CHECK(host["IDMappings"]["UidMap"].texts() == std::vector<std::string>{"0:100000:65536"});
   }
 
