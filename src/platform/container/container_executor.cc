@@ -18,6 +18,7 @@
 #include "platform/container/container_signal.h"
 #include "platform/container/container_start.h"
 #include "platform/container/mac_addresses.h"
+#include "platform/fact_cache.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_executor.h"
 #include "platform/host/host_exit.h"
@@ -273,7 +274,13 @@ Result<std::optional<ComposeProject>> ContainerExecutor::compose_project() {
 
 Result<Files> ContainerExecutor::pending_files(const Container& current) {
   if (unit_ || !compose_of(current)) return Files();
-  return TRY(open_compose_project(*engine_, node_, current)).find_pending_files();
+  // The checks read each file several times, and Compose is slow to answer.
+  const auto host = plan::process_on_host_of(node_.executor);
+  const HostQuery query = {"no-pending-files", current.id};
+  if (find_cached_response(host, query)) return Files();
+  auto files = TRY(open_compose_project(*engine_, node_, current)).find_pending_files();
+  if (files.empty()) cache_response(host, query, "");
+  return files;
 }
 
 // ---- activation and restart
@@ -404,7 +411,10 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
     base::log::debug("{}: not using Compose: {}", name_, job.error().what);
   }
 
-  if (changes_image) return RestartJob{.old = current, .next = TRY(prepare_copy(*current, next))};
+  if (changes_image) {
+    auto copy = TRY(prepare_copy(*current, next));
+    return RestartJob{.old = current, .next = std::move(copy)};
+  }
   auto job = project ? TRY(project->plan_start()) : RestartJob{current};
   // Compose would take a leftover copy for a replica.
   if (!job.start_command.empty()) TRY(remove_others());

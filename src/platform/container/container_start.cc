@@ -285,7 +285,8 @@ Result<std::optional<OwningUnit>> find_owning_unit(const plan::ExecutorSpec& spe
 Result<StartFacts> fetch_start_facts(Engine& engine,
                                      const plan::Node& node,
                                      const Container& container) {
-  StartFacts facts{container, TRY(fetch_podman_details(engine, node.executor, container))};
+  StartFacts facts{container};
+  facts.details = TRY(fetch_podman_details(engine, node.executor, container));
   facts.owner = TRY(find_owning_unit(node.executor, container, facts.details));
   if (!facts.owner) return facts;
   facts.added = TRY(find_added_files(engine, container, node.config));
