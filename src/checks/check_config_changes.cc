@@ -13,7 +13,6 @@
 #include "net/nats_connection.h"
 #include "net/nats_connection_error.h"
 #include "net/secret.h"
-#include "plan/tls_settings.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -238,18 +237,6 @@ void add_changed_settings(ConfigChanges& changes,
   }
 }
 
-base::Result<void> try_login(const RunningNode& running,
-                             plan::Auth auth,
-                             std::string password = {}) {
-  TRY(net::NatsConnection::open({.servers = {net::client_url(running.node)},
-                                 .name = cluster::kRequestClientName,
-                                 .auth = plan::with_tls_of(std::move(auth), running.input.plan),
-                                 .generated = {.password = std::move(password)},
-                                 .reconnect = net::ConnectSettings::Reconnect::none,
-                                 .events = {}}));
-  return {};
-}
-
 // Detects a changed password or token. Servers do not expose their secrets, but if the plan's
 // credentials work, they are the current ones.
 void add_changed_secret(ConfigChanges& changes,
@@ -259,7 +246,7 @@ void add_changed_secret(ConfigChanges& changes,
   if (!auth_settings || !auth_settings->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
   if (!secret || secret->empty() || *secret == auth_settings->passwords.at(auth.user)) return;
-  if (!try_login(running, auth)) return;  // check_credentials() reports it
+  if (!running.try_login(auth)) return;  // check_credentials() reports it
   changes.push_back(
       {"authorization",
        auth.user.empty() ? "changes the client token" : "changes the password of user " + auth.user,
@@ -319,7 +306,6 @@ bool may_have_new_secrets(const RunningNode& running) {
 // connect as natsctl does, such as one for MQTT, has no such connection and is not tried.
 std::set<std::string> find_rejected_passwords(const RunningNode& running,
                                               const std::vector<nats::ConnInfo>& clients) {
-  constexpr std::size_t kMaxConcurrentLogins = 8;
   const auto next = running.config.client_auth().value_or(config::AuthSettings());
   std::set<std::string> connected;
   for (const auto& client : clients) {
@@ -331,11 +317,7 @@ std::set<std::string> find_rejected_passwords(const RunningNode& running,
   if (connected.empty() || !may_have_new_secrets(running)) return {};
 
   const std::vector users(connected.begin(), connected.end());
-  const auto& own = running.input.plan.auth;
-  const auto logins = base::map_concurrently(users, kMaxConcurrentLogins, [&](const auto& user) {
-    return try_login(
-        running, {.user = user, .cert = own.cert, .key = own.key}, next.passwords.at(user));
-  });
+  const auto logins = running.try_passwords(users);
   std::set<std::string> rejected;
   for (std::size_t i = 0; i < users.size(); ++i) {
     if (!logins[i] && net::is_login_rejected(logins[i].error())) rejected.insert(users[i]);

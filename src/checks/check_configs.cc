@@ -9,6 +9,7 @@
 #include "config/access.h"
 #include "config/config_files.h"
 #include "config/differences.h"
+#include "config/hidden_settings.h"
 #include "config/written_files.h"
 #include "platform/platform.h"
 #include "playbook/operation_type.h"
@@ -18,6 +19,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <regex>
 #include <set>
 #include <string>
@@ -34,8 +36,9 @@ const findings::Kind kConfigEdited(
      .explanation =
          "The files on disk do not match the digest that the server reports for its config. "
          "Servers before 2.11 report no digest. For them, a file counts as edited if it was "
-         "written after the server loaded it, unless natsctl has seen the same content earlier in "
-         "the run. If you know that the content is unchanged, accept the risk.\n\n"
+         "written after the server loaded it, unless natsctl can compare all of its settings with "
+         "the server, or has seen the same content earlier in the run. If you know that the "
+         "content is unchanged, accept the risk.\n\n"
          "Servers do not expose secrets, permissions and many other settings, "
          "so natsctl cannot tell whether the edit changes them. A client that loses a permission "
          "may go unnoticed, because the server stays healthy.\n\nDisruptive changes that are "
@@ -47,9 +50,9 @@ const findings::Kind kConfigMaybeEdited(
      .severity = findings::Severity::note,
      .why = "natsctl has no evidence of an edit, but cannot rule one out.",
      .explanation =
-         "Servers before 2.11 report no config digest, and the timestamps do not show an edit: "
-         "either they are unknown, or only the owner, mode or name of a file or directory has "
-         "changed since the server loaded its config.\n\n"
+         "Servers before 2.11 report no config digest. A file was written again with settings that "
+         "all match the running server, its timestamps are unknown, or only its owner, mode or "
+         "name has changed since the server loaded it.\n\n"
          "natsctl still compares the files with everything the server exposes, such "
          "as limits and connected users, and reports disruptive differences as "
          "`disruptive-config-change`. "
@@ -270,14 +273,25 @@ std::set<std::string> find_unused_files(const Input& input) {
   return unused;
 }
 
-// Returns whether a file is newer than the server's last load, or the server shows another value for
-// one of its settings.
-bool has_evidence_of(const config::PendingEdit& edit, const RunningNode& running) {
+// Returns whether the config could differ from the loaded one in a way that monitoring does not show.
+bool may_hide_edit(const RunningNode& running) {
+  constexpr std::size_t kMaxLogins = 64;
+  const auto auth = running.config.client_auth().value_or(config::AuthSettings());
+  const auto users = auth.passwords | std::views::keys | std::ranges::to<std::vector>();
+  return users.size() > kMaxLogins || !config::hidden_settings(running.config).empty() ||
+         !std::ranges::all_of(running.try_passwords(users),
+                              [](const auto& login) { return static_cast<bool>(login); });
+}
+
+// A file that is newer than the server's last load may have been written with the same content, as
+// configuration management does. It counts as edited unless natsctl can compare all of it.
+bool counts_as_edited(const config::PendingEdit& edit, const RunningNode& running) {
   const config::ServerOnHost server{running.node, running.varz, running.executor, &running.host};
   const auto is_newer = [&](const auto& file) {
     return config::was_written_since_load(server, file);
   };
-  if (edit.is_certain || std::ranges::any_of(edit.files, is_newer)) return true;
+  if (edit.is_certain || (std::ranges::any_of(edit.files, is_newer) && may_hide_edit(running)))
+    return true;
   const auto accounts = running.input.poller->accounts(running.node.name);
   if (!accounts) return false;  // check_config_changes() reports it
   // A server that admits everyone through no_auth_user still reports that it requires credentials.
@@ -294,7 +308,7 @@ findings::Findings check_edited_config(const RunningNode& running) {
   const auto review = fmt::format("Review the edit{}{}.",
                                   secured.empty() ? "" : ", especially the secrets for ",
                                   base::join(secured, ", "));
-  if (has_evidence_of(*edit, running)) {
+  if (counts_as_edited(*edit, running)) {
     return {kConfigEdited.at(
         running.node.name, files + " changed after the server loaded it.", review)};
   }
