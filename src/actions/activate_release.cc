@@ -29,19 +29,17 @@ base::Result<ActionStatus> probe_activation(Context& context) {
              : ActionStatus::no;
 }
 
-std::string version_before(const Context& context) {
-  const auto before = context.before.find(context.step.node);
-  return before == context.before.end() ? "" : before->second.version;
-}
-
 base::Result<void> stage_and_activate(Context& context) {
   const auto* node = TRY(require_step_node(context));
   auto* executor = TRY(executor_of(context, node->name));
   TRY(adopt(context, *node));
-  if (const auto previous = version_before(context); !previous.empty())
-    TRY(release::record_missing_checksum(*executor, *node, previous));
   TRY(release::stage(*executor, context.plan.release_of(*node), *node));
   return executor->activate(context.plan.release.version);
+}
+
+std::string version_before(const Context& context) {
+  const auto before = context.before.find(context.step.node);
+  return before == context.before.end() ? "" : before->second.version;
 }
 
 base::Result<void> activate_previous_release(Context& context) {

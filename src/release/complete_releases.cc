@@ -346,11 +346,8 @@ Result<void> stage(platform::Executor& executor,
     if (!is_complete(release, node) &&
         (release.sha256.empty() || find_staged(executor, release, node)))
       return {};
-    if (!release.package.empty() && !has_package(executor, release))
-      TRY(erase_checksum(executor, node, version));
   }
-  TRY(executor.stage(release));
-  return record_checksum(executor, node, version, release.sha256);
+  return executor.stage(release);
 }
 
 std::optional<plan::fs::path> find_staged(platform::Executor& executor,

@@ -66,8 +66,8 @@ bool is_complete(const plan::Release& release, const plan::Node& node);
 
 // Makes a release available on the node without activating it. If `release` specifies no binary,
 // package or image, that version must already be installed on the node. This is the case if the
-// node is running that version, or if an upgrade is being resumed offline. Records the checksum of a new
-// binary, and verifies that of a kept one (kept_binary.h).
+// node is running that version, or if an upgrade is being resumed offline. Verifies the checksum of
+// a kept binary (kept_binary.h).
 base::Result<void> stage(platform::Executor& executor,
                          const plan::Release& release,
                          const plan::Node& node);

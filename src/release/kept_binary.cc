@@ -74,36 +74,6 @@ base::Result<std::string> find_binary_difference(platform::Executor& executor,
 
 }  // namespace
 
-base::Result<void> record_checksum(platform::Executor& executor,
-                                   const plan::Node& node,
-                                   const std::string& version,
-                                   const std::string& sha256) {
-  if (!keeps_binaries(node)) return {};
-  const auto recorded = TRY(read_checksum(executor, node, version));
-  if (!sha256.empty() && recorded == "sha256:" + sha256) return {};
-  const auto actual = executor.digest(version);
-  if (actual == recorded) return {};
-  const auto file = checksum_file(node, version);
-  return actual.empty() ? executor.remove_file(file)
-                        : executor.write_file(file, actual + "\n", false);
-}
-
-base::Result<void> record_missing_checksum(platform::Executor& executor,
-                                           const plan::Node& node,
-                                           const std::string& version) {
-  if (!keeps_binaries(node) || !TRY(read_checksum(executor, node, version)).empty() ||
-      !verify_kept_binary(executor, node, version))
-    return {};
-  return record_checksum(executor, node, version);
-}
-
-base::Result<void> erase_checksum(platform::Executor& executor,
-                                  const plan::Node& node,
-                                  const std::string& version) {
-  if (!keeps_binaries(node) || TRY(read_checksum(executor, node, version)).empty()) return {};
-  return executor.remove_file(checksum_file(node, version));
-}
-
 base::Result<void> verify_kept_binary(platform::Executor& executor,
                                       const plan::Node& node,
                                       const std::string& version) {

@@ -7,7 +7,6 @@
 #include "platform/last_output.h"
 #include "platform/platform.h"
 #include "playbook/forecast.h"
-#include "release/kept_binary.h"
 
 #include <fmt/core.h>
 
@@ -293,10 +292,7 @@ Result<void> adopt(Context& context, const plan::Node& node) {
     return Error(ErrorCode::refused, node.name + ": the version of the running server is unknown");
   }
   context.facts.reset();
-  const auto& version = sample->varz->version;
-  TRY(release::erase_checksum(*executor, node, version));
-  TRY(executor->adopt(version));
-  return release::record_checksum(*executor, node, version);
+  return executor->adopt(sample->varz->version);
 }
 
 std::int64_t count_consumers_before(const Context& context, const plan::Node& node) {

@@ -141,6 +141,8 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
   }
 
   if (staged.value("sha256") == expected) {
+    if (staged.value("recorded") != "sha256:" + expected)
+      TRY(write_file(target.parent_path() / "sha256", "sha256:" + expected + "\n", false));
     // The operator requested this binary, so remove any package staged by an earlier run.
     const bool is_new = before.active_release != release.version;
     if (!is_new || !staged.is_set("packaged")) return {};

@@ -545,6 +545,7 @@ verb_size() {
 verb_digest() {
   arg_file=$1
   exists "$arg_file" && echo "sha256 $(digest_of "$arg_file")"
+  exists "${arg_file%/*}/sha256" && field recorded "$(with_file "${arg_file%/*}/sha256" head -c 71)"
   exists "${arg_file%/*}/package.deb" && echo "packaged yes"
   :
 }
@@ -558,16 +559,21 @@ verb_append() {
   [ "$(size_of "$arg_file")" -ge "$arg_size" ] || fail "$arg_file: the upload is incomplete"
 }
 
-# PART FILE SHA256: verifies a complete upload and moves it to FILE
+# PART FILE SHA256: verifies a complete upload, moves it to FILE, and records its checksum; idempotent
 verb_commit() {
   arg_part=$1 arg_file=$2 arg_sha256=$3
-  exists "$arg_part" || { exists "$arg_file" && [ "$(digest_of "$arg_file")" = "$arg_sha256" ] && exit 0; fail "$arg_part: file not found"; }
+  if ! exists "$arg_part"; then
+    exists "$arg_file" && [ "$(digest_of "$arg_file")" = "$arg_sha256" ] || fail "$arg_part: file not found"
+    record_checksum "${arg_file%/*}" "$arg_sha256"
+    exit
+  fi
   if [ "$(digest_of "$arg_part")" != "$arg_sha256" ]; then
     root remove "$arg_part"
     echo "differs yes"
     exit 0
   fi
-  root remove "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && root move "$arg_part" "$arg_file" 755
+  root remove "${arg_file%/*}/sha256" "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && root move "$arg_part" "$arg_file" 755 &&
+    record_checksum "${arg_file%/*}" "$arg_sha256"
 }
 
 # DIR COUNT KEPT...: deletes old releases except the newest COUNT, the named, the active and the previous ones
@@ -589,11 +595,11 @@ verb_sweep() {
 verb_keep() {
   arg_pid=$1 arg_start=$2 arg_file=$3 arg_dir=$4 arg_unit=$5
   alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
-  same "/proc/$arg_pid/exe" "$arg_file" && { ! is_root || ! is_shared "$arg_file"; } && exit 0
+  same "/proc/$arg_pid/exe" "$arg_file" && { ! is_root || ! is_shared "$arg_file"; } && { record_checksum "${arg_file%/*}"; exit; }
   [ -z "$arg_unit" ] || ! find_program "$arg_dir" "$arg_unit" || may_roll_back "$arg_pid" ||
     refuse "the server runs $(find_program_of "$arg_pid"; echo "$reply"), which a rollback cannot install as $file; restart the unit"
-  root remove "${arg_file%/*}/package" "${arg_file%/*}/package.deb" 2>/dev/null
-  root keep "$arg_pid" "$arg_file"
+  root remove "${arg_file%/*}/sha256" "${arg_file%/*}/package" "${arg_file%/*}/package.deb" 2>/dev/null
+  root keep "$arg_pid" "$arg_file" && record_checksum "${arg_file%/*}"
 }
 
 # PID START: the context of the process, in the format of server_context.h

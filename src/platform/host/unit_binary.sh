@@ -20,6 +20,12 @@ resolve() { # PATH: sets `reply` to it without symlinks
 }
 is_staged() { [ -x "$1/nats-server" ] || inspect "$1/nats-server" test -x; } # RELEASE_DIR
 
+# RELEASE_DIR [SHA256]: see release/kept_binary.h. Remove that file before the binary is replaced, so that a crash leaves no wrong one.
+record_checksum() {
+  checksum=${2:-$(digest_of "$1/nats-server")}
+  [ -z "$checksum" ] || with_input "sha256:$checksum$newline" root write "$1/sha256" 644 ''
+}
+
 find_staged_files() { # DIR: sets `staged` to a line for each binary and incomplete upload in its releases
   staged=''
   locate "$1/releases"
@@ -307,11 +313,12 @@ stage_package() {
     fail "apt cannot download $3; run apt-get update, or use --binary"
   fi
   [ -n "$binary" ] || fail "$3 does not contain ${listed##*/}"
-  root remove "$1/nats-server" "$1/package.deb" || exit 1
+  root remove "$1/sha256" "$1/nats-server" "$1/package.deb" || exit 1
   if exists "$work/package.deb" && { [ -z "$2" ] || unit_survives "$2" "$work"; }; then
     root move "$work/package.deb" "$1/package.deb" 644 || exit 1
   fi
   with_input "$3$newline" root write "$1/package" 644 '' && root install "$binary" "$1/nats-server" "$1/nats-server" || exit 1
+  record_checksum "$1" || exit 1
   root remove "$work"
 }
 

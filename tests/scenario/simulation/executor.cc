@@ -85,14 +85,15 @@ class HostExecutor final : public platform::Executor {
     TRY(change_unless_rejected());
     if (!release.sha256.empty() && TRY(base::sha256_of_file(release.binary)) != release.sha256)
       return Error(ErrorCode::refused, release.binary.string() + ": wrong sha256");
-    if (!release.binary.empty()) Binary::read(release.binary).write(staged(release.version));
+    if (!release.binary.empty()) keep(Binary::read(release.binary), release.version);
     return {};
   }
 
   Result<void> adopt(const std::string& running_version) override {
     TRY(change());
     if (!host_.server || !host_.server->process.release.empty()) return {};
-    host_.server->binary.write(host_.next_binary = staged(running_version));
+    keep(host_.server->binary, running_version);
+    host_.next_binary = staged(running_version);
     host_.active_release = host_.server->process.release = running_version;
     return {};
   }
@@ -242,6 +243,11 @@ class HostExecutor final : public platform::Executor {
 
   fs::path staged(const std::string& version) const {
     return node_.executor.dir / "releases" / version / "nats-server";
+  }
+
+  void keep(const Binary& binary, const std::string& version) {
+    binary.write(staged(version));
+    world_.write_file(staged(version).replace_filename("sha256"), digest(version) + "\n");
   }
 
   World& world_;
