@@ -60,9 +60,11 @@ bool is_changed_by_others(const Session& session,
                           const std::string& running) {
   const auto before = state.version_before(node.name);
   if (running.empty() || before.empty() || running == before) return false;
+  const auto phase = state.phase_of(node.name);
+  // The run's own binary may report another version, and then fails its gate.
+  if (phase == run::NodePhase::restarting || phase == run::NodePhase::recovering) return false;
   if (running != state.release) return true;
-  if (state.phase_of(node.name) != run::NodePhase::pending || platform::uses_pod_template(node))
-    return false;
+  if (phase != run::NodePhase::pending || platform::uses_pod_template(node)) return false;
   // A server that shares its binary with an upgraded one runs natsctl's release.
   const auto facts = session.executors.at(node.name)->facts();
   return facts && facts->running && facts->running->release != state.release;
