@@ -740,8 +740,11 @@ Result<base::WallTime> HostExecutor::change_time(const plan::fs::path& file) {
 Result<void> HostExecutor::write_file(const plan::fs::path& file,
                                       const std::string& text,
                                       bool secret) {
-  // The server must be able to read a secret.
-  const auto owner = secret ? TRY(next_context()).attribute("user") : "";
+  // With sudo, root owns a checksum, as it owns the release or the backup beside it.
+  const bool is_checksum =
+      base::is_below(file, dir_ / "releases") || base::is_below(file, dir_ / "config");
+  std::string owner = is_checksum ? "0" : "";
+  if (secret) owner = TRY(next_context()).attribute("user");  // the server must be able to read it
   return execute_script({"write", file.string(), secret ? "600" : "644", owner}, with_input(text));
 }
 
