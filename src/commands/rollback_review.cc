@@ -152,8 +152,9 @@ class LaterFileChanges {
   std::vector<plan::fs::path> edited_;
 };
 
-// The history alone is no proof, because the server's user may have written it. The binary or image
-// alone is none, because a run stages it on servers that it never reaches.
+// The user of a process may have written its history, so that needs the kept binary too. The server in
+// a container or a Pod cannot. A binary or image alone is no proof, because a run stages it on servers
+// that it never reaches.
 bool has_run_version(const Session& session,
                      const run::ClusterHistory& history,
                      const std::string& node,
@@ -165,7 +166,8 @@ bool has_run_version(const Session& session,
            (entry.from == std::vector{version} || (entry.to == version && has_succeeded(entry)));
   };
   return copy != nullptr && std::ranges::any_of(copy->entries, is_proof) &&
-         session.executors.at(node)->binary_path(version);
+         (platform::traits_of(session.plan.find(node)->executor).uses_images ||
+          session.executors.at(node)->binary_path(version));
 }
 
 // The catalog's own rule covers a newer version.

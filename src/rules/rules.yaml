@@ -704,7 +704,7 @@ incompatibilities:
       that a late patch of an older series has. Only high and critical advisories raise this risk.
       `natsctl explain` with an advisory's ID shows the affected and the fixed versions. A rollback raises
       this risk too, unless natsctl can prove that each server has run that version. The proof is the run's
-      journal, or else the server's own history together with the binary or image that it has kept.
+      journal, or else the server's own history. Outside a container, the host must also have kept the binary.
     source: the advisories in natsctl's rules.yaml, and in the file of --advisories
     rules:
       - kind: upgrade
