@@ -60,19 +60,19 @@ void check_limits(int max_payload) {
   }
 }
 
-// Returns how often a hook has run in the service's current container.
+// Returns how often a hook has run since the service's last start. Docker keeps only recent events.
 std::size_t count_hooks(ComposeProject& project, const std::string& service) {
-  const auto events = project.natsctl.run_other(
-      {"docker",
-       "events",
-       "--since",
-       "1",
-       "--until",
-       "-1s",
-       "--filter",
-       "event=exec_start",
-       "--filter",
-       "container=" + project.engine.inspect("shop-" + service + "-1")["Id"].text()});
+  const auto container = project.engine.inspect("shop-" + service + "-1");
+  const auto events = project.natsctl.run_other({"docker",
+                                                 "events",
+                                                 "--since",
+                                                 container["State"]["StartedAt"].text(),
+                                                 "--until",
+                                                 "-1s",
+                                                 "--filter",
+                                                 "event=exec_start",
+                                                 "--filter",
+                                                 "container=" + container["Id"].text()});
   return static_cast<std::size_t>(std::ranges::count(events.text, '\n'));
 }
 
@@ -137,10 +137,10 @@ TEST_SUITE("containers: added files") {
     check_limits(2000);
 
     require_exit_0(project.natsctl, {"restart", "--compose", "shop", "--only", "c", "--yes"});
-    CHECK(count_hooks(project, "c") == 2);
+    CHECK(count_hooks(project, "c") == 1);
   }
 
-  TEST_CASE("an edit of an inline config is tested and applied by a restart, but not by a reload") {
+  TEST_CASE("an edit of an inline config is tested, and applied by a restart") {
     if (!containers::has_compose()) return;
     ComposeProject project(inline_project_files());
     const auto image = image_of(old_server());
@@ -153,12 +153,13 @@ TEST_SUITE("containers: added files") {
     CHECK_MESSAGE(support::finds(broken.text, "config-rejected"), broken.text);
 
     edit(project_with_inline_files(image, 3000));
-    const auto reload = project.natsctl.run({"reload", "--compose", "shop", "--yes"});
-    CHECK_MESSAGE((reload.exit_code != 0 && reload.has("only at its start")), reload.text);
+    const auto pending = project.natsctl.run({"restart", "--compose", "shop", "--yes"});
+    CHECK_MESSAGE(support::finds(pending.text, "compose-pending"), pending.text);
     CHECK(project.images() == before);
     check_limits(2000);
-    require_exit_0(project.natsctl,
-                   {"restart", "--compose", "shop", "--yes", "--accept", "compose-pending"});
+    require_exit_0(
+        project.natsctl,
+        {"restart", "--compose", "shop", "--yes", "--accept", "compose-pending,config-edited"});
     check_limits(3000);
   }
 
