@@ -79,25 +79,6 @@ std::string innermost_service(const std::string& cgroup) {
   return service;
 }
 
-Result<std::vector<std::string>> find_overriding_drop_ins(net::Transport& transport,
-                                                          const SystemdUnit& unit) {
-  auto files = blank_separated(unit["DropInPaths"]);
-  std::erase_if(files, [](const std::string& file) { return file.ends_with("/50-natsctl.conf"); });
-  if (files.empty()) return files;
-  files.insert(files.begin(), {"grep", "-ls", "^[[:blank:]]*ExecStart[[:blank:]]*=", "--"});
-  auto found =
-      base::split(TRY(transport.run({.argv = files, .separate_stderr = true})).output, '\n');
-  std::erase_if(found,
-                [&](const std::string& line) { return !std::ranges::contains(files, line); });
-  return found;
-}
-
-// The output may begin with that of the user's shell profile.
-Result<bool> logs_in_as_root(net::Transport& transport) {
-  const auto id = TRY(transport.run({.argv = {"id", "-u"}, .separate_stderr = true}));
-  return ("\n" + id.output).ends_with("\n0\n");
-}
-
 void check_unit_matches_plan(AuditReport& report,
                              const StartFacts& facts,
                              const plan::ExecutorSpec& spec) {
@@ -253,8 +234,9 @@ Result<std::optional<OwningUnit>> find_owning_unit(const plan::ExecutorSpec& spe
   const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
   std::string cgroups;
   if (container.running && details.monitor_pid > 0) {
-    const auto file = fmt::format("/proc/{}/cgroup", details.monitor_pid);
-    cgroups = TRY(transport->run({.argv = {"cat", file}, .separate_stderr = true})).output;
+    const auto monitor = TRY(
+        run_host_script(*transport, spec, {"unit-of", std::to_string(details.monitor_pid), "/"}));
+    cgroups = base::join(monitor.values("cgroup"), "\n");
   }
   const auto cgroup = systemd_cgroup(cgroups);
   const auto running_in = innermost_service(cgroup);
@@ -268,15 +250,17 @@ Result<std::optional<OwningUnit>> find_owning_unit(const plan::ExecutorSpec& spe
                             ? cgroup.contains("/user@")
                             : (name == spec.service && spec.user_unit) ||
                                   engine_socket(spec).string().contains("/run/user/");
-    const auto response = run_host_script(*transport, manager, {"unit", name});
+    const auto response = run_host_script(*transport, manager, {"unit", name, "drop-ins"});
     if (!response && response.error().what.contains("systemd not found")) return none;
     if (!response) return response.error();
     OwningUnit owner{SystemdUnit::read(name, response->values("property"))};
     owner.unit.is_user_unit = manager.user_unit;
     owner.unit.properties["MainPID"] = response->value("pid");
     if (!is_started_by(owner.unit, container, details, cgroups)) continue;
-    owner.overriding_drop_ins = TRY(find_overriding_drop_ins(*transport, owner.unit));
-    owner.may_control = manager.user_unit || spec.sudo || TRY(logs_in_as_root(*transport));
+    owner.overriding_drop_ins = response->values("overriding");
+    std::erase_if(owner.overriding_drop_ins,
+                  [](const std::string& file) { return file.ends_with("/50-natsctl.conf"); });
+    owner.may_control = manager.user_unit || spec.sudo || response->is_set("root");
     return std::optional(std::move(owner));
   }
   return none;

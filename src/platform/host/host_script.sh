@@ -433,9 +433,10 @@ verb_facts() {
   :
 }
 
-# UNIT: its properties, the groups and variables of its next start, and its running server
+# UNIT [drop-ins]: its properties, the groups and variables of its next start, and its running server. With "drop-ins", also those
+# that replace its command.
 verb_unit() {
-  arg_unit=$1
+  arg_unit=$1 arg_lists_drop_ins=${2-}
   (unset -f systemctl && command -v systemctl >/dev/null) || fail "systemd not found"
   limits=
   for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
@@ -463,6 +464,10 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   done
   find_main_pid "$arg_unit" && echo "pid $found" && echo "start $(start_ticks "$found")"
   [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un "$own_user")" ] || echo "ends_with_session yes"
+  ! is_root || echo "root yes"
+  [ -z "$arg_lists_drop_ins" ] || for at in $(systemctl show -p DropInPaths -- "$arg_unit" | sed 's/^DropInPaths=//'); do
+    with_file "$at" grep '^[[:blank:]]*ExecStart[[:blank:]]*=' >/dev/null 2>&1 && field overriding "$at"
+  done
   :
 }
 
@@ -1049,6 +1054,7 @@ verb_supervisor() {
 verb_unit_of() {
   arg_pid=$1 arg_program=$2
   read_identity "$arg_pid" && ! is_shared "$arg_program" && { [ "$user" = "$own_user" ] || is_server_binary "$arg_program"; } && echo "trusted yes"
+  sed 's/^/cgroup /' "/proc/$arg_pid/cgroup" 2>/dev/null
   describe_runner "$arg_pid"
 }
 
