@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "commands/run_variables.h"
 #include "commands/target.h"
+#include "platform/machine.h"
+#include "platform/platform.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -77,11 +79,12 @@ void add_paths_of_node(PathList& list, const plan::Node& node) {
   list.add(executor.ssh_config, IfMissing::unsafe);
   list.add(executor.kubeconfig, IfMissing::unsafe);
   if (executor.kubectl.contains('/')) list.add(executor.kubectl);
-  if (executor.is_remote() || executor.is_pod()) return;
+  const auto traits = platform::traits_of(executor);
+  if (traits.is_behind_ssh || traits.starts_from_template) return;
   list.add(executor.socket);
   list.add(executor.dir);
-  if (!executor.has_own_files()) list.add(node.config);
-  for (const auto& command : {executor.start, executor.stop, executor.install})
+  if (!traits.uses_images) list.add(node.config);
+  for (const auto& command : platform::custom_commands(node))
     list.add_words_of(command);
 }
 
@@ -137,7 +140,7 @@ Paths paths_of_run(const StoredTarget& target,
   PathList list(target);
   if (target.contexts) list.add(target.directory);
   const bool runs_tools = target.contexts || std::ranges::any_of(plan.nodes, [](const auto& node) {
-                            return node.executor.runs_image();
+                            return platform::traits_of(node.executor).uses_images;
                           });
   for (const auto& path : paths_in_variables(target))
     list.add(path, runs_tools ? IfMissing::unsafe : IfMissing::harmless);

@@ -333,7 +333,8 @@ std::vector<std::string> local_commands_of(const plan::Plan& plan, const playboo
     for (const auto& step : list) {
       if (step.type().effect != playbook::Effect::runs_command) continue;
       commands.push_back(step.argument("command") + step.argument(playbook::kRunLocal));
-      if (const auto* node = plan.find(step.node); node != nullptr && !node->executor.is_remote())
+      if (const auto* node = plan.find(step.node);
+          node != nullptr && !platform::traits_of(node->executor).is_behind_ssh)
         commands.push_back(step.argument(playbook::kRun));
     }
   };

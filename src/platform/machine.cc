@@ -56,6 +56,10 @@ std::string find_command_blocker(const plan::Node& node) {
   return node.executor.is_pod() ? "natsctl has no shell access to the Pod's Kubernetes node" : "";
 }
 
+std::vector<std::string> custom_commands(const plan::Node& node) {
+  return {node.executor.start, node.executor.stop, node.executor.install};
+}
+
 base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
                                                  const std::string& command,
                                                  base::nanoseconds timeout) {

@@ -7,6 +7,7 @@
 #include "plan/plan.h"
 
 #include <string>
+#include <vector>
 
 // Operations on a server's host: running maintenance commands, rebooting, and retiring the server.
 // If the connection is lost, these functions return ErrorCode::timeout without retrying.
@@ -16,6 +17,9 @@ namespace platform {
 // Returns the reason why custom commands cannot run on the node's host, or an empty string if they
 // can. No I/O.
 std::string find_command_blocker(const plan::Node& node);
+
+// Returns the plan's own commands that start, stop and install the node's server. Each may be empty.
+std::vector<std::string> custom_commands(const plan::Node& node);
 
 // Runs a shell command on the node's host (as root if the node uses sudo) and returns the tail of
 // the output. If natsctl dies, the command keeps running, and the next call to this function waits
