@@ -50,9 +50,9 @@ const findings::Kind kConfigMaybeEdited(
      .severity = findings::Severity::note,
      .why = "natsctl has no evidence of an edit, but cannot rule one out.",
      .explanation =
-         "Servers before 2.11 report no config digest. A file was written again with settings that "
-         "all match the running server, its timestamps are unknown, or only its owner, mode or "
-         "name has changed since the server loaded it.\n\n"
+         "Servers before 2.11 report no config digest. A file that may be newer is only a note if "
+         "natsctl can compare all of its settings with the running server, if its timestamps are "
+         "unknown, or if only its owner, mode or name has changed.\n\n"
          "natsctl still compares the files with everything the server exposes, such "
          "as limits and connected users, and reports disruptive differences as "
          "`disruptive-config-change`. "
@@ -283,15 +283,14 @@ bool may_hide_edit(const RunningNode& running) {
                               [](const auto& login) { return static_cast<bool>(login); });
 }
 
-// A file that is newer than the server's last load may have been written with the same content, as
-// configuration management does. It counts as edited unless natsctl can compare all of it.
-bool counts_as_edited(const config::PendingEdit& edit, const RunningNode& running) {
+// Returns whether a file is newer than the server's last load, or the server shows another value for
+// one of its settings.
+bool has_sign_of(const config::PendingEdit& edit, const RunningNode& running) {
   const config::ServerOnHost server{running.node, running.varz, running.executor, &running.host};
   const auto is_newer = [&](const auto& file) {
     return config::was_written_since_load(server, file);
   };
-  if (edit.is_certain || (std::ranges::any_of(edit.files, is_newer) && may_hide_edit(running)))
-    return true;
+  if (std::ranges::any_of(edit.files, is_newer)) return true;
   const auto accounts = running.input.poller->accounts(running.node.name);
   if (!accounts) return false;  // check_config_changes() reports it
   // A server that admits everyone through no_auth_user still reports that it requires credentials.
@@ -308,7 +307,9 @@ findings::Findings check_edited_config(const RunningNode& running) {
   const auto review = fmt::format("Review the edit{}{}.",
                                   secured.empty() ? "" : ", especially the secrets for ",
                                   base::join(secured, ", "));
-  if (counts_as_edited(*edit, running)) {
+  // Configuration management also writes unchanged files. If natsctl can compare all settings,
+  // check_config_changes() reports what has changed.
+  if (edit->is_certain || (has_sign_of(*edit, running) && may_hide_edit(running))) {
     return {kConfigEdited.at(
         running.node.name, files + " changed after the server loaded it.", review)};
   }
