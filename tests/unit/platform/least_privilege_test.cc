@@ -114,6 +114,22 @@ TEST_SUITE("platform: least privilege") {
           *base::sha256_of_file(support::old_server().binary));
   }
 
+  TEST_CASE_FIXTURE(SharedHost, "staging and adopting record the checksum of the kept binary") {
+    const auto& old = support::old_server();
+    const auto file = node.executor.dir / "releases" / old.version / "sha256";
+    const auto first = dir.file("first", "#!/bin/sh\nexit 1\n");
+    REQUIRE(executor->stage({old.version, first, ""}));
+    CHECK(base::read_or_empty(file) == "sha256:" + *base::sha256_of_file(first) + "\n");
+
+    fs::remove(file);
+    REQUIRE(executor->stage({old.version, first, ""}));
+    CHECK(base::read_or_empty(file) == "sha256:" + *base::sha256_of_file(first) + "\n");
+
+    start_with(R"(exec "$@")");
+    REQUIRE(executor->adopt(old.version));
+    CHECK(base::read_or_empty(file) == "sha256:" + *base::sha256_of_file(old.binary) + "\n");
+  }
+
   TEST_CASE_FIXTURE(SharedHost, "the new path of a plain process's binary is shown") {
     CHECK(executor->describe_change({}).at(0).ends_with(
         (dir / "state/current/nats-server").string()));
