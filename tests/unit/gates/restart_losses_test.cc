@@ -281,6 +281,7 @@ TEST_SUITE("gates: losses in a restart") {
   }
 
   TEST_CASE_FIXTURE(Restart, "the deletion of other streams does not explain a missing one") {
+    jetstream.streams.push_back({.name = "THIRD", .copies = {"D"}, .leader = "D", .replicas = 1});
     stop([&] { jetstream.streams.pop_back(); });
     jetstream.streams[0].name = "NEXT";
     start();
