@@ -221,6 +221,8 @@ Json trial_container_spec(const Container& model,
                           "Memory",
                           "PidsLimit"})
     host.set(key, model.response["HostConfig"][key]);
+  // Podman 4.3 can fail to unmount /dev/shm of a container with a user namespace that has just exited.
+  if (!host["UsernsMode"].text().empty()) host.set("IpcMode", "none");
   body.set("HostConfig", host);
   return body;
 }

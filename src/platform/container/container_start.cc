@@ -109,8 +109,9 @@ bool check_unit_startable(AuditReport& report, const StartFacts& facts) {
                "Run natsctl as that user, or log in as that user with --ssh.");
   } else if (state != "loaded" || unit["UnitFileState"].contains("masked")) {
     report.add(kStartUnknown,
-               fmt::format("systemd cannot start the container's unit, which is {}.",
-                           state == "loaded" ? "masked" : state),
+               fmt::format(
+                   "systemd cannot start the container's unit, which is {}.",
+                   state == "loaded" ? "masked" : base::replace_all(state, "not-found", "missing")),
                fmt::format("See `{}`.", unit.command("status")));
   } else if (is_down && facts.container.running) {
     report.add(kStartUnknown,

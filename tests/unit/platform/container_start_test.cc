@@ -102,7 +102,8 @@ TEST_SUITE("platform: how a container starts") {
   TEST_CASE_FIXTURE(QuadletFixture, "a container whose unit would not start it again is refused") {
     std::string cause;
     SUBCASE("deleted") {
-      set("LoadState", cause = "not-found");
+      set("LoadState", "not-found");
+      cause = "missing";
     }
     SUBCASE("masked") {
       set("UnitFileState", cause = "masked");
