@@ -420,6 +420,33 @@ void add_sudo_password_option(CLI::App& app, run::fs::path& file) {
       ->group(kAuthenticationGroup);
 }
 
+// Returns an exit code if the command line is invalid, or asks for help.
+std::optional<int> parse_command_line(CLI::App& app,
+                                      std::vector<const char*>& words,
+                                      const Globals& globals) {
+  const bool has_arguments = words.size() > 1;
+  try {
+    if (has_arguments && std::string_view(words[1]) == "help") {
+      words.erase(words.begin() + 1);
+      words.push_back("--help");
+    }
+    add_default_web_address(words);
+    app.parse(static_cast<int>(words.size()), words.data());
+    require_values(*app.get_subcommands().front(), words);
+  } catch (const CLI::CallForAllHelp&) {
+    print(full_help(app));
+    return run::kSuccess;
+  } catch (const CLI::CallForHelp&) {
+    print(short_help(app));
+    return run::kSuccess;
+  } catch (const CLI::ParseError& wrong) {
+    print_error(has_arguments ? describe_usage_error(app, wrong.what()) : short_help(app));
+    if (globals.output == output::Output::text) return run::kUsageError;
+    return fail(globals.output, run::Reason::usage_error, "the input is invalid");
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
@@ -454,25 +481,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   std::vector<const char*> words;
   for (const auto& argument : arguments)
     words.push_back(argument.c_str());
-  try {
-    if (argc > 1 && std::string_view(words[1]) == "help") {
-      words.erase(words.begin() + 1);
-      words.push_back("--help");
-    }
-    add_default_web_address(words);
-    app.parse(static_cast<int>(words.size()), words.data());
-    require_values(*app.get_subcommands().front(), words);
-  } catch (const CLI::CallForAllHelp&) {
-    print(full_help(app));
-    return run::kSuccess;
-  } catch (const CLI::CallForHelp&) {
-    print(short_help(app));
-    return run::kSuccess;
-  } catch (const CLI::ParseError& wrong) {
-    print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : short_help(app));
-    if (globals.output == output::Output::text) return run::kUsageError;
-    return fail(globals.output, run::Reason::usage_error, "the input is invalid");
-  }
+  if (const auto exit_code = parse_command_line(app, words, globals)) return *exit_code;
 
   complete_globals(globals);
   output::begin_output(globals.color, globals.output);

@@ -52,9 +52,9 @@ bool was_touched_by_failed_attempt(const run::ClusterHistory& history,
 }
 
 // Returns the reload that an unfinished rollback is undoing, or else `change` itself.
-const run::HistoryEntry& find_undone_reload(const run::ClusterHistory& history,
-                                            const run::HistoryEntry& change,
-                                            const std::string& member) {
+run::HistoryEntry find_undone_reload(const run::ClusterHistory& history,
+                                     const run::HistoryEntry& change,
+                                     const std::string& member) {
   const auto* copy = history.copy_of(member);
   if (copy == nullptr || change.command != run::kRollbackCommand || has_succeeded(change))
     return change;
@@ -145,7 +145,7 @@ class LaterFileChanges {
 
   const plan::Node& node_;
   platform::Executor& executor_;
-  const run::HistoryEntry& undone_;
+  const run::HistoryEntry undone_;
   bool is_undone_;  // the previous files have been restored once already
   std::vector<run::HistoryEntry> later_;
   std::vector<std::string> runs_;
