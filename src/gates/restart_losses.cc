@@ -266,6 +266,17 @@ class RestartComparison {
                        base::count_of(std::max(count, held_.streams.at(key).messages), "message"));
   }
 
+  // Returns whether messages are missing from the middle of a stream that has removed none before.
+  // That is what a missing block looks like if the server had no index to notice it.
+  bool has_first_hole(const std::string& key) const {
+    const auto& held = held_.streams.at(key);
+    const auto first = first_.streams.find(key);
+    const auto now = jetstream_.groups->find(key);
+    return first != first_.streams.end() && now != jetstream_.groups->end() &&
+           held.messages == held.last_seq + 1 - first->second.first_seq &&
+           now->second.replicas.front().stream->state.first_seq == held.first_seq;
+  }
+
   // Returns how many of these messages no request accounts for. `has_unseen_request` says whether
   // the server has answered a request for which natsctl has no advisory.
   std::uint64_t without_requested(const std::string& key,
@@ -277,7 +288,9 @@ class RestartComparison {
     const auto* config =
         now == jetstream_.groups->end() ? nullptr : &now->second.replicas.front().stream->config;
     const bool takes_requests = config != nullptr && !(config->deny_purge && config->deny_delete);
-    if (takes_requests && find_check(key).would_report_loss && (has_unseen_request || earlier > 0))
+    const bool looks_requested = requests.has_empty_purge || !has_first_hole(key);
+    if (takes_requests && looks_requested && find_check(key).would_report_loss &&
+        (has_unseen_request || earlier > 0))
       return 0;
     return base::excess(missing,
                         requests.deleted_messages +
@@ -324,7 +337,7 @@ class RestartComparison {
     const auto stream = recovered.find(key);
     // The sample is older than the baseline, so it may have been purged while the server ran.
     if (check.missing == 0 || stream == recovered.end() ||
-        (!is_observed(key) && check.has_served_requests))
+        (!is_observed(key) && check.has_served_requests && !has_first_hole(key)))
       return {};
     const auto requests = find_requests(key, {.from = check.sampled - kAdvisoryDelay});
     const auto missing =

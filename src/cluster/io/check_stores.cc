@@ -274,7 +274,7 @@ class RestartedServer {
     const auto& at_stop = before_.at_stop->requests;
     check.has_served_requests =
         !at_stop.contains(sample->server_id) || at_stop.at(sample->server_id) > sample->requests;
-    check.is_compared |= !sample->is_partial && check.missing == 0;
+    check.is_compared = check.missing == 0 && (check.is_compared || !sample->is_partial);
     return check;
   }
 

@@ -231,6 +231,24 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(has(losses(), "is missing 30 of its 100 messages, expected no data loss"));
   }
 
+  TEST_CASE_FIXTURE(Restart, "a request that natsctl missed does not explain the first hole") {
+    stop();
+    stream().messages -= 30;
+    api["D"].total = 9;
+    start();
+    answer({.would_report_loss = true});  // but its index was gone too
+    CHECK(has(losses(), "is missing 30 of its 100 messages, and natsctl cannot tell why"));
+  }
+
+  TEST_CASE_FIXTURE(Restart, "a request that natsctl missed explains a hole after earlier ones") {
+    stop([&] { stream().messages -= 1; });
+    stream().messages -= 30;
+    api["D"].total = 9;
+    start();
+    answer({.would_report_loss = true});
+    CHECK(losses() == "");
+  }
+
   TEST_CASE_FIXTURE(ObservedRestart, "messages are lost if natsctl has seen every request") {
     stop();
     remove_oldest(30);
