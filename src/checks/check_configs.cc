@@ -11,6 +11,7 @@
 #include "config/differences.h"
 #include "config/hidden_settings.h"
 #include "config/written_files.h"
+#include "net/nats_connection_error.h"
 #include "platform/platform.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
@@ -279,8 +280,9 @@ bool may_hide_edit(const RunningNode& running) {
   const auto auth = running.config.client_auth().value_or(config::AuthSettings());
   const auto users = auth.passwords | std::views::keys | std::ranges::to<std::vector>();
   return users.size() > kMaxLogins || !config::hidden_settings(running.config).empty() ||
-         !std::ranges::all_of(running.try_passwords(users),
-                              [](const auto& login) { return static_cast<bool>(login); });
+         std::ranges::any_of(running.try_passwords(users), [](const auto& login) {
+           return !login && net::is_login_rejected(login.error());
+         });
 }
 
 // Returns whether a file is newer than the server's last load, or the server shows another value for
