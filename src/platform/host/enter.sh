@@ -3,6 +3,8 @@
 #
 # The worker is an otherwise unused user ID without capabilities, and without access to any file of root. It cannot become root. Its
 # parent is root.sh, to which it sends requests (channel.sh).
+# This comes first, because an assignment would change a variable of the operator that has the same name.
+natsctl_exports=$(export -p; printf natsctl_umask=; umask) natsctl_directory=$PWD
 # The echo of dash would turn a backslash and an "n" in a name into a line end.
 echo() { printf '%s\n' "$*"; }
 newline='
@@ -23,7 +25,8 @@ quote() { # TEXT: sets `quoted` to a shell word for it
   done
   quoted=\'$quoted$unquoted\'
 }
-describe_login() { export -p; quote "$PWD"; printf 'cd %s 2>/dev/null\n' "$quoted"; } # -> a script that restores the operator's environment
+# -> a script that restores the operator's environment
+describe_login() { quote "$natsctl_directory"; printf '%s\ncd %s 2>/dev/null\n' "$natsctl_exports" "$quoted"; }
 
 # `natsctl_login` is set once the script has passed through sudo.
 case $1:${natsctl_login-} in sudo-password*:) [ "$self" = $worker ] || read_sudo_password ;; esac

@@ -13,7 +13,7 @@
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
 # message on stderr: 1 (failed), 2 (not found), 3 (refused) or 4 (needs root).
 set -fu
-unit_properties='' known_unit='' login_path=$PATH login_directory=$PWD login_locale=${LC_ALL-}
+unit_properties='' known_unit=''
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 LC_ALL=C
 export PATH LC_ALL
@@ -819,6 +819,14 @@ verb_container_job() {
 verb_run_record() { access_document natsctl "$@"; }
 verb_history() { access_document natsctl.history "$@"; }
 
+# run-parts omits the hooks that are not executable, and leftovers such as *.dpkg-old.
+has_reboot_hook() {
+  for at in /etc/kernel/postinst.d /usr/share/kernel/postinst.d; do
+    for hook in $(run-parts --test "$at" 2>/dev/null); do ! grep -qs reboot-required "$hook" || return 0; done
+  done
+  false
+}
+
 # -> "yes", "no", or why the host cannot say. A missing flag means "no" only if something would create it: zypper, or a kernel hook of
 # unattended-upgrades, update-notifier-common or reboot-notifier.
 reboot_request() {
@@ -831,7 +839,7 @@ reboot_request() {
     echo no
   elif command -v dnf >/dev/null || command -v yum >/dev/null; then
     echo no-tool
-  elif (set +f && grep -qs reboot-required /etc/kernel/postinst.d/* /usr/share/kernel/postinst.d/*); then
+  elif has_reboot_hook; then
     echo no
   elif command -v dpkg >/dev/null; then
     echo no-hook
@@ -859,9 +867,9 @@ verb_maintain() {
   arg_command=$1
   [ "$0" = natsctl-job ] || { run_detached '' maintain "$@"; exit; }
   if [ -z "$scope" ] && is_root; then # root's own environment, which sudo may have reset
-    set -- 0:0::0 "$(unset LC_ALL && describe_login)"
+    set -- 0:0::0 "$(unset LC_ALL && natsctl_exports=$(export -p) && describe_login)"
   else
-    set -- "$login" "$(login_environment)"
+    set -- "$login" "$(login_environment; echo 'umask "$natsctl_umask"')"
   fi
   quote "$arg_command"
   # The output goes to a file, since a daemon that the command starts would keep a pipe open.

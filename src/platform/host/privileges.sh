@@ -43,8 +43,6 @@ run_operator_command() {
 # -> a script that restores the environment that natsctl's user had at the start of the host script
 login_environment() (
   [ -z "${natsctl_environment-}" ] || { echo "$natsctl_environment"; exit; }
-  PATH=$login_path PWD=$login_directory LC_ALL=$login_locale
-  [ -n "$LC_ALL" ] || unset LC_ALL
   describe_login )
 
 # PID ENTRY COMMAND OPTION...: runs the command on that entry of /proc/PID, and sets `reply`. The kernel formats the output of stat. The user

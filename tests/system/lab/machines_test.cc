@@ -376,7 +376,10 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     site.on(1, "touch /run/reboot-required");
     site.on(2,
             "mkdir -p /etc/kernel/postinst.d && echo 'touch /run/reboot-required' "
-            ">/etc/kernel/postinst.d/notify");
+            ">/etc/kernel/postinst.d/notify && chmod +x /etc/kernel/postinst.d/notify");
+    site.on(3,
+            "mkdir -p /etc/kernel/postinst.d && echo 'touch /run/reboot-required' "
+            ">/etc/kernel/postinst.d/disabled");
     const auto unknown = site.natsctl({"check", "--reboot=if-required", "plan.yaml"}, "");
     CHECK_MESSAGE(support::finds(unknown.text, "reboot-need-unknown", "n3"), unknown.text);
     CHECK_FALSE(support::finds(unknown.text, "reboot-need-unknown", "n1"));

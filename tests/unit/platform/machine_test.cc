@@ -5,11 +5,12 @@
 
 #include "base/environment.h"
 #include "tests/skip.h"
+#include "tests/support/environment.h"
 #include "tests/support/temp_dir.h"
 
-#include <cstdlib>
-
 #include <doctest/doctest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 namespace {
 
@@ -19,10 +20,9 @@ platform::Boot boot_with_tool(const std::string& name, int status) {
   const auto mode = perms::all & ~(perms::group_write | perms::others_write);
   plan::fs::permissions(dir.path(), mode);
   plan::fs::permissions(dir.file(name, "#!/bin/sh\nexit " + std::to_string(status) + "\n"), mode);
-  const auto path = base::environment_variable("PATH");
-  ::setenv("PATH", (dir.path().string() + ":" + path).c_str(), 1);
+  const support::ScopedVariable path(
+      "PATH", dir.path().string() + ":" + base::environment_variable("PATH"));
   const auto boot = platform::read_boot({.name = "A"});
-  ::setenv("PATH", path.c_str(), 1);
   REQUIRE(boot);
   return *boot;
 }
@@ -50,5 +50,22 @@ TEST_SUITE("platform: reboots") {
     const auto without_tool = boot_with_tool("dnf", 0);
     CHECK(without_tool.need == RebootNeed::unknown);
     CHECK(without_tool.why_unknown.contains("needs-restarting is not installed"));
+  }
+}
+
+TEST_SUITE("platform: commands on a host") {
+  TEST_CASE("a command gets the operator's umask, and variables named like the script's own") {
+    if (::geteuid() == 0) {
+      support::skip("root's command gets root's own environment");
+      return;
+    }
+    const support::ScopedVariable name("name", "mine");
+    const support::ScopedVariable log("log", "/var/log/shop");
+    const auto mask = ::umask(S_IRWXG | S_IRWXO);
+    const auto result = platform::run_on_machine(
+        {.name = "A"}, R"sh(echo "$name $log $(umask)")sh", std::chrono::minutes(1));
+    ::umask(mask);
+    REQUIRE(result);
+    CHECK(result->output == "mine /var/log/shop 0077");
   }
 }
