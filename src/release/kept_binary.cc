@@ -2,6 +2,7 @@
 #include "release/kept_binary.h"
 
 #include "base/printable.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "platform/platform.h"
 #include "platform/version_line.h"
@@ -19,7 +20,8 @@ const findings::Kind kKeptBinaryChanged(
          "natsctl records the SHA-256 of each binary that it keeps in `executor.dir`, and compares "
          "it before that binary is selected again. A binary that an older natsctl has kept has no "
          "checksum, and must report its version instead.\n\nFind out who has replaced the file. "
-         "`natsctl rollback CLUSTER --binary FILE` installs a copy that you trust. If you delete "
+         "`natsctl rollback CLUSTER --to VERSION --binary FILE` installs a copy that you trust. "
+         "If you delete "
          "the binary's directory, `natsctl rollback CLUSTER` uses the official release."});
 
 namespace {
@@ -93,7 +95,9 @@ findings::Findings check_kept_binary(platform::Executor& executor,
   return {kKeptBinaryChanged.at(
       node.name,
       fmt::format("The binary in {} {}.", kept_directory(node, version).string(), *difference),
-      "Put the original back, or install a copy with `natsctl rollback CLUSTER --binary FILE`.")};
+      fmt::format("Put the original back, or install a copy with `{}`.",
+                  base::printed_command(
+                      {"natsctl", "rollback", "CLUSTER", "--to", version, "--binary", "FILE"})))};
 }
 
 }  // namespace release
