@@ -56,7 +56,7 @@ class Requester {
 struct Workload {
   std::string name;
   std::string settings;
-  void (*act)(Requester&, const std::string& stream, int turn);
+  void (*act)(Requester&, const std::string& stream, int turn) = nullptr;
   bool needs_ttl = false;
   bool keeps_old_messages = true;
 };

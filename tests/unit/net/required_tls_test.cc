@@ -87,7 +87,8 @@ TEST_SUITE("net: required TLS") {
         try {
           listener.accept(100ms).send(
               fmt::format(R"(INFO {{"connect_urls":["127.0.0.1:{}"]}})", optional.port()));
-        } catch (const support::WireError&) {  // no client connected
+        } catch (const support::WireError&) {
+          continue;  // no client connected
         }
       }
     });

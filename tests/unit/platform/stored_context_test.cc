@@ -19,6 +19,10 @@
 
 namespace {
 
+constexpr auto kEveryoneMayRun =
+    std::filesystem::perms::all &
+    ~(std::filesystem::perms::group_write | std::filesystem::perms::others_write);
+
 // A server whose config references $USED. It also has $UNUSED, and a password among its arguments.
 struct HostWithSecrets : support::TestHost {
   support::TempDir dir;
@@ -26,7 +30,7 @@ struct HostWithSecrets : support::TestHost {
   std::optional<support::ScopedVariable> path;
 
   HostWithSecrets() {
-    std::filesystem::permissions(dir.path(), std::filesystem::perms(0755));
+    std::filesystem::permissions(dir.path(), kEveryoneMayRun);
     std::filesystem::copy_file(support::old_server().binary, dir / "nats-server");
     node.name = "A";
     node.client = {"127.0.0.1", support::free_port()};
@@ -75,7 +79,7 @@ struct HostWithSecrets : support::TestHost {
         environment,
         command().front(),
         base::join(command(), " "));
-    std::filesystem::permissions(dir.file("bin/systemctl", script), std::filesystem::perms(0755));
+    std::filesystem::permissions(dir.file("bin/systemctl", script), kEveryoneMayRun);
     path.emplace("PATH", (dir / "bin").string() + ":/usr/bin:/bin");
     node.executor.service = "nats.service";
     again();
