@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #include "actions/action_factories.h"
+#include "actions/common/added_settings.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/reload_observer.h"
 #include "actions/common/server.h"
@@ -18,6 +19,7 @@
 #include "playbook/reload.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/core.h>
@@ -241,11 +243,26 @@ Result<void> sync_files(Context& context,
   return error;
 }
 
+// A server that has left out part of a config may apply it in a second reload.
+StepResult complete_reload(Context& context,
+                           const plan::Node& node,
+                           const config::ServerConfig& next) {
+  if (TRY(find_inactive_additions(context, node, next)).empty()) return {};
+  std::vector<ReloadObserver> again;
+  again.push_back(TRY(ReloadObserver::start(context, node, next.log_file())));
+  TRY(reload_servers(context, again));
+  TRY(verify_additions(context, node, next));
+  context.add_note(node.name + " needed a second reload to apply all of the config");
+  return {};
+}
+
 StepResult load_new_config(Context& context) {
   std::vector<ReloadObserver> observers;
+  std::map<std::string, config::ServerConfig> configs;  // they still know what they replace
   bool has_new_certificates = false;
   for (const auto* node : members_of_step(context)) {
-    const auto next = TRY(config::read_server_config(*node, source_of_run(context)));
+    const auto& next = configs[node->name] =
+        TRY(config::read_server_config(*node, source_of_run(context)));
     const auto& current = next.replaced() ? *next.replaced() : next;
     TRY(sync_files(context, *node, next));
     observers.push_back(TRY(ReloadObserver::start(context, *node, current.log_file())));
@@ -263,8 +280,10 @@ StepResult load_new_config(Context& context) {
   TRY(verify_loaded(context, has_new_certificates));
   if (context.step.node.empty())
     TRY(with_evidence(wait_for_mesh(context), Evidence::change_rejected));
-  for (const auto& observer : observers)
+  for (const auto& observer : observers) {
+    TRY(complete_reload(context, observer.node(), configs.at(observer.node().name)));
     TRY(observer.check_clients());
+  }
   return {};
 }
 
@@ -320,6 +339,12 @@ StepResult restore_previous_config(Context& context) {
   return restart_at_once(context, *node);
 }
 
+StepResult verify_started(Context& context) {
+  TRY(verify_loaded(context, true));
+  const auto* node = TRY(require_step_node(context));
+  return verify_additions(context, *node, TRY(config::read_server_config(*node)));
+}
+
 Lines reload_commands(const Manual& manual, const playbook::Step& step) {
   const auto* runbook = manual.runbook_of(step);
   if (!runbook) return {};
@@ -348,8 +373,7 @@ Action restore_config() {
 }
 
 Action verify_config() {
-  return {.name = "verify-config",
-          .apply = [](Context& context) { return verify_loaded(context, true); }};
+  return {.name = "verify-config", .apply = verify_started};
 }
 
 }  // namespace actions

@@ -4,14 +4,13 @@
 #include "base/workers.h"
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
+#include "checks/try_passwords.h"
 #include "cluster/client_library.h"
 #include "cluster/io/fetch_interest.h"
 #include "config/access.h"
 #include "config/differences.h"
 #include "config/flows.h"
 #include "config/server_settings.h"
-#include "net/nats_connection.h"
-#include "net/nats_connection_error.h"
 #include "net/secret.h"
 #include "platform/platform.h"
 
@@ -246,7 +245,7 @@ void add_changed_secret(ConfigChanges& changes,
   if (!auth_settings || !auth_settings->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
   if (!secret || secret->empty() || *secret == auth_settings->passwords.at(auth.user)) return;
-  if (!running.try_login(auth)) return;  // check_credentials() reports it
+  if (!try_login(running.input.plan, running.node, auth)) return;  // check_credentials() reports it
   changes.push_back(
       {"authorization",
        auth.user.empty() ? "changes the client token" : "changes the password of user " + auth.user,
@@ -316,13 +315,9 @@ std::set<std::string> find_rejected_passwords(const RunningNode& running,
   }
   if (connected.empty() || !may_have_new_secrets(running)) return {};
 
-  const std::vector users(connected.begin(), connected.end());
-  const auto logins = running.try_passwords(users);
-  std::set<std::string> rejected;
-  for (std::size_t i = 0; i < users.size(); ++i) {
-    if (!logins[i] && net::is_login_rejected(logins[i].error())) rejected.insert(users[i]);
-  }
-  return rejected;
+  const auto rejected = find_rejected_users(
+      running.input.plan, running.node, running.config, {connected.begin(), connected.end()});
+  return {rejected.begin(), rejected.end()};
 }
 
 // Detects leaf nodes that the new config would reject. They stay connected through a reload, and

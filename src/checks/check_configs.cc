@@ -5,13 +5,13 @@
 #include "checks/for_each_host.h"
 #include "checks/running_node.h"
 #include "checks/test_config.h"
+#include "checks/try_passwords.h"
 #include "cluster/raft_groups.h"
 #include "config/access.h"
 #include "config/config_files.h"
 #include "config/differences.h"
 #include "config/hidden_settings.h"
 #include "config/written_files.h"
-#include "net/nats_connection_error.h"
 #include "platform/platform.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
@@ -276,13 +276,11 @@ std::set<std::string> find_unused_files(const Input& input) {
 
 // Returns whether the config could differ from the loaded one in a way that monitoring does not show.
 bool may_hide_edit(const RunningNode& running) {
-  constexpr std::size_t kMaxLogins = 64;
   const auto auth = running.config.client_auth().value_or(config::AuthSettings());
   const auto users = auth.passwords | std::views::keys | std::ranges::to<std::vector>();
-  return users.size() > kMaxLogins || !config::hidden_settings(running.config).empty() ||
-         std::ranges::any_of(running.try_passwords(users), [](const auto& login) {
-           return !login && net::is_login_rejected(login.error());
-         });
+  return users.size() > config::kMaxTriedPasswords ||
+         !config::hidden_settings(running.config).empty() ||
+         !find_rejected_users(running.input.plan, running.node, running.config, users).empty();
 }
 
 // Returns whether a file is newer than the server's last load, or the server shows another value for

@@ -6,8 +6,6 @@
 #include "config/server_config.h"
 
 #include <functional>
-#include <string>
-#include <vector>
 
 namespace checks {
 
@@ -25,12 +23,6 @@ struct RunningNode {
   std::optional<config::PendingEdit> pending_edit() const {
     return config::find_pending_edit({node, varz, executor, &host}, config);
   }
-
-  // Connects to the server's client port with the plan's TLS settings, and disconnects at once.
-  base::Result<void> try_login(plan::Auth auth, std::string password = {}) const;
-
-  // Tries each user's plaintext password in `config`. The results are in the order of `users`.
-  std::vector<base::Result<void>> try_passwords(const std::vector<std::string>& users) const;
 };
 
 // Calls `check` concurrently for each node in `input` that has a responsive server, a reachable

@@ -94,6 +94,10 @@ void add_mapping(Flows& flows,
     add("nothing", cluster, keeps_some ? 100 - weight : 0);
 }
 
+bool is_internal_import(const std::string& exported, const std::string& local) {
+  return is_internal(exported) && (local.empty() || is_internal(local));
+}
+
 void add_imports(Flows& flows, const std::string& account, const ConfigValue& block) {
   for (const auto& import : value_at(block, "imports").items()) {
     const auto* type = has_key(import, "stream") ? "stream" : "service";
@@ -103,6 +107,7 @@ void add_imports(Flows& flows, const std::string& account, const ConfigValue& bl
     const auto local = prefix.empty()          ? text_at(import, "to")
                        : prefix.ends_with('.') ? prefix + subject
                                                : prefix + "." + subject;
+    if (is_internal_import(subject, local)) continue;
     flows.imports.insert(import_text(account, type, text_at(source, "account"), subject, local));
   }
 }
@@ -136,6 +141,17 @@ std::optional<Flows> flows_in(const ServerConfig& config) {
   return flows;
 }
 
+Flows flows_in(const ServerConfig& config, const std::string& account) {
+  Flows flows;
+  const auto* block = account == nats::kGlobalAccount
+                          ? &config.tree()
+                          : value_at(config.tree(), "accounts").find(account);
+  if (block == nullptr) return flows;
+  add_imports(flows, account, *block);
+  add_mappings(flows, account, *block);
+  return flows;
+}
+
 Flows flows_of(const base::Json& account) {
   Flows flows;
   const auto name = account["account_name"].text();
@@ -145,8 +161,11 @@ Flows flows_of(const base::Json& account) {
     const bool is_reversed = type == "service" && import.find("local_subject") == nullptr;
     const auto exported = import[is_reversed ? "to" : "subject"].text();
     const auto local = import[is_reversed ? "subject" : "local_subject"].text();
-    if (is_internal(exported) && (local.empty() || is_internal(local))) continue;
-    flows.imports.insert(import_text(name, type, import["account"].text(), exported, local));
+    if (is_internal_import(exported, local)) continue;
+    const auto text = import_text(name, type, import["account"].text(), exported, local);
+    flows.imports.insert(text);
+    if (type == "service")
+      flows.service_subjects[text] = without_references(local.empty() ? exported : local);
   }
 
   for (const auto& [from, reported] : account["mappings"].fields()) {

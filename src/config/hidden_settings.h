@@ -8,6 +8,9 @@
 
 namespace config {
 
+// The most users as whom natsctl logs in at one server to test a config.
+inline constexpr std::size_t kMaxTriedPasswords = 64;
+
 // Returns the keys of the config, such as "accounts.APP.users.permissions", that affect applications
 // and that natsctl cannot compare with a running server. Monitoring and a TLS handshake show the
 // others, and a login shows whether a plaintext password is the current one. No I/O.

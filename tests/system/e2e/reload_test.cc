@@ -580,6 +580,34 @@ TEST_CASE("a subscription that a server removes unexpectedly stops the run after
   CHECK(servers.load_times().at("B") == times.at("B"));
 }
 
+// These releases leave out the service imports of a new account until the next reload.
+TEST_CASE("the service import of an added account works after one command") {
+  const std::string bank =
+      "BANK { users: [{ user: bank, password: p }], exports: [{ service: pay }] }";
+  Servers servers{options_for(Release::real("2.10"), "accounts { " + bank + " }\n")};
+  servers.testbed.up();
+  const auto service = servers.connect("bank:p", "A");
+  REQUIRE(service->subscribe("pay", "", [&](const net::Message& request) {
+    static_cast<void>(service->publish(request.reply, "paid"));
+  }));
+  REQUIRE(service->flush(std::chrono::minutes(1)));
+
+  servers.edit("new/",
+               bank,
+               bank +
+                   ", SHOP { users: [{ user: shop, password: p }], imports: [{ service: { account: "
+                   "BANK, subject: pay } }] }");
+  const auto added = servers.reload_new();
+  check_succeeded(added);
+  for (const auto& node : servers.options.members)
+    CHECK(servers.connect("shop:p", node)->request("pay", "", std::chrono::seconds(30)));
+
+  servers.edit("new/", "", "max_connections: 70000");
+  const auto unrelated = servers.reload_new();
+  check_succeeded(unrelated);
+  CHECK_FALSE(unrelated.has("second reload"));
+}
+
 TEST_CASE("JetStream is enabled on a running cluster, even if the first run is killed") {
   Servers servers{options_for(Release::real("newest"))};
   auto& testbed = servers.testbed;
