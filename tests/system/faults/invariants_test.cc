@@ -397,6 +397,11 @@ TEST_CASE("a printed command fails although its cause was repaired, or there is 
   CHECK(scenario.violated() == Numbers{25});
 }
 
+TEST_CASE("a refusal that asks for the same command again names a way to continue") {
+  CHECK(verify::read_summary("Resolve 1 error, and run this command again.\n").asks_to_repeat);
+  CHECK_FALSE(verify::read_summary("To abort the run: natsctl abort first\n").asks_to_repeat);
+}
+
 TEST_CASE("the command to continue follows its label, or is on the next line") {
   for (const auto* option : {"To keep waiting:   natsctl resume 'a: b'\n",
                              "To continue once fixed:\n  natsctl resume 'a: b'\n"})

@@ -89,6 +89,9 @@ Summary read_summary(std::string_view output) {
     summary.refuses_recovery |= text.find(refusal) != std::string::npos;
   summary.command_to_continue = command_after(
       lines, {"To continue", "To keep waiting", "To retry once fixed", "To start again"});
+  summary.asks_to_repeat = std::ranges::any_of(lines, [](const std::string& line) {
+    return line.starts_with("Resolve ") && line.ends_with("run this command again.");
+  });
   summary.command_to_accept = command_after(lines, {"To accept the risk"});
   return summary;
 }

@@ -26,6 +26,7 @@ struct Summary {
 
   // Shell commands; empty if there is none.
   std::string command_to_continue;  // also to keep waiting, to retry, or to start again
+  bool asks_to_repeat = false;      // a refusal ends with "run this command again"
   std::string command_to_accept;    // continues, and accepts the open risks
 };
 

@@ -185,7 +185,9 @@ findings::Findings printed_commands_work(const Timeline& timeline) {
       result.push_back(violation_of(25,
                                     "a printed command failed after the repair: " + natsctl.command,
                                     describe_exit(natsctl)));
-    if (!natsctl.events.empty() && read_summary(natsctl.output).command_to_continue.empty())
+    // A run that is tried again without the temporary node can end in a refusal.
+    const auto summary = read_summary(natsctl.output);
+    if (!natsctl.events.empty() && summary.command_to_continue.empty() && !summary.asks_to_repeat)
       result.push_back(violation_of(
           25, "the run stopped without a command to continue", describe_exit(natsctl)));
   }
