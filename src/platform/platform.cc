@@ -35,6 +35,12 @@ std::unique_ptr<Executor> make_executor(const plan::Node& node) {
   return platform_of(node.executor).make_executor(node);
 }
 
+base::Result<std::unique_ptr<TestServers>> make_test_servers(Executor& executor,
+                                                             const plan::Node& member,
+                                                             const TestReleases& releases) {
+  return platform_of(member.executor).make_test_servers(executor, member, releases);
+}
+
 std::function<base::Result<std::string>(const plan::fs::path&)> reader_for(const plan::Node& node) {
   const std::shared_ptr<Executor> executor = make_executor(node);
   return [executor](const plan::fs::path& file) { return executor->read_file(file); };

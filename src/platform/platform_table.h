@@ -7,6 +7,7 @@
 #include "platform/place.h"
 #include "platform/platform.h"
 #include "platform/runbook.h"
+#include "platform/test_servers.h"
 
 #include <memory>
 #include <string>
@@ -41,6 +42,10 @@ struct Platform {
                                     const plan::Node& node,
                                     const RunningServer& server,
                                     const plan::fs::path& to) = nullptr;
+
+  // Implements the function of the same name in test_servers.h.
+  base::Result<std::unique_ptr<TestServers>> (*make_test_servers)(
+      Executor& executor, const plan::Node& member, const TestReleases& releases) = nullptr;
 
   // Implements the function of the same name in audit.h. Unset if there is nothing to check.
   base::Result<findings::Findings> (*audit_orchestrator)(const plan::Node& node) = nullptr;

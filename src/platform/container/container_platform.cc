@@ -2,12 +2,15 @@
 // Servers in Docker or Podman containers, on this host or behind ssh.
 #include "base/files.h"
 #include "base/text.h"
+#include "plan/temp_node.h"
 #include "platform/audit.h"
 #include "platform/container/container_discovery.h"
 #include "platform/container/container_executor.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_place.h"
 #include "platform/container/container_runbook.h"
+#include "platform/host/script_call.h"
+#include "platform/host/test_processes.h"
 #include "platform/platform_table.h"
 
 #include <elf.h>
@@ -72,6 +75,26 @@ Result<void> copy_container_binary(Executor& executor,
   return ContainerImages(*engine, node).with_trial(spec, copy);
 }
 
+// Like the temporary node, test servers run as processes on the engine's host, with binaries from the
+// images. A container could not expire by itself.
+Result<std::unique_ptr<TestServers>> make_container_test_servers(Executor& executor,
+                                                                 const plan::Node& member,
+                                                                 const TestReleases& releases) {
+  const auto running = TRY(executor.facts()).running;
+  if (!running) return Error(ErrorCode::not_found, member.name + ": no server is running");
+  const auto binary_of = [&](const plan::fs::path& image) {
+    auto server = *running;
+    server.binary = image;
+    return TestBinary{.fetch = [member, server](const plan::fs::path& to) {
+      return copy_container_binary(*make_container_executor(member), member, server, to);
+    }};
+  };
+  return make_test_processes(plan::process_on_host_of(member.executor),
+                             kNobody,
+                             binary_of(running->binary),
+                             binary_of(TRY(executor.binary_path(releases.target))));
+}
+
 Result<findings::Findings> audit_container_orchestrator(const plan::Node& node) {
   const auto engine = make_engine(node.executor);
   const auto container = TRY(inspect_member(*engine, node.executor.container));
@@ -98,6 +121,7 @@ Platform container_platform() {
           .find_candidates = find_containers,
           .server_not_found = container_not_running,
           .copy_binary = copy_container_binary,
+          .make_test_servers = make_container_test_servers,
           .audit_orchestrator = audit_container_orchestrator};
 }
 

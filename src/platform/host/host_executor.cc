@@ -16,6 +16,7 @@
 #include "platform/host/host_record_store.h"
 #include "platform/host/process_audit.h"
 #include "platform/host/stored_context.h"
+#include "platform/host/test_processes.h"
 #include "platform/last_output.h"
 #include "platform/varz_request.h"
 #include "platform/version_line.h"
@@ -41,7 +42,6 @@ constexpr base::nanoseconds kJournalTimeout = std::chrono::seconds(2);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = base::limits::kRemoteFile.value / kFilePartBytes + 1;
-constexpr const char* kNobody = "65534:65534::0";
 constexpr const char* kWorkerUser = "65530";  // see enter.sh
 constexpr const char* kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -685,6 +685,16 @@ Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   auto result = TRY(run_host_command(*transport_, node_.executor, verb, command));
   result.output += result.errors;
   return result;
+}
+
+Result<std::unique_ptr<TestServers>> HostExecutor::test_servers(const TestReleases& releases) {
+  TRY(check_release_name(releases.running));
+  TRY(check_release_name(releases.target));
+  TRY(login());  // finds the server's user
+  return make_test_processes(node_.executor,
+                             identity_.empty() ? kNobody : identity_,
+                             {binary_file(releases.running)},
+                             {binary_file(releases.target)});
 }
 
 Result<Identities> HostExecutor::identify(const base::ProcessId& running, const Store& store) {

@@ -9,6 +9,7 @@
 #include "platform/host/systemd_unit.h"
 #include "platform/host/unit_binary.h"
 #include "platform/record_store.h"
+#include "platform/test_servers.h"
 
 #include <map>
 #include <memory>
@@ -95,6 +96,9 @@ class HostExecutor final : public Executor {
 
   // Reports problems that would prevent restarting a process that has no systemd unit.
   base::Result<findings::Findings> audit_server(const base::ProcessId& id);
+
+  // Returns test servers that run as the server's user.
+  base::Result<std::unique_ptr<TestServers>> test_servers(const TestReleases& releases);
 
  private:
   using Verbs = std::vector<HostQuery>;  // host script subcommands, each with its arguments

@@ -65,6 +65,12 @@ base::Result<void> copy_process_binary(Executor& executor,
   return base::write_file(to, binary, base::FileMode::executable);
 }
 
+base::Result<std::unique_ptr<TestServers>> make_host_test_servers(Executor& executor,
+                                                                  const plan::Node&,
+                                                                  const TestReleases& releases) {
+  return dynamic_cast<HostExecutor&>(executor).test_servers(releases);
+}
+
 net::Route host_route(const plan::ExecutorSpec& spec, const std::string& /*host*/) {
   return spec.is_remote() ? net::ssh_route(spec) : net::Route();
 }
@@ -81,7 +87,8 @@ Platform host_platform() {
           .is_searched = [](const Search& search) { return !search.hosts.empty(); },
           .find_candidates = find_remote_processes,
           .server_not_found = process_not_found,
-          .copy_binary = copy_process_binary};
+          .copy_binary = copy_process_binary,
+          .make_test_servers = make_host_test_servers};
 }
 
 }  // namespace platform

@@ -7,6 +7,7 @@
 
 namespace platform {
 
+inline constexpr const char* kNobody = "65534:65534::0";  // an IDENTITY of privileges.sh
 inline constexpr int kCommandNotFoundStatus = 127;  // shell exit status for "command not found"
 
 // Runs a subcommand of host_script.sh, without the cache, and returns its exit status and output.

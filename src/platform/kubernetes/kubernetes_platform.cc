@@ -9,6 +9,7 @@
 #include "platform/kubernetes/pod_place.h"
 #include "platform/kubernetes/pod_tunnel.h"
 #include "platform/kubernetes/temporary_pod_executor.h"
+#include "platform/kubernetes/test_pod.h"
 #include "platform/platform_table.h"
 #include "platform/read_in_chunks.h"
 
@@ -55,6 +56,16 @@ base::Result<void> copy_pod_binary(Executor& /*executor*/,
   return base::write_file(to, binary, base::FileMode::executable);
 }
 
+base::Result<std::unique_ptr<TestServers>> make_pod_test_servers(Executor& executor,
+                                                                 const plan::Node& member,
+                                                                 const TestReleases& releases) {
+  const auto running = TRY(executor.facts()).running;
+  if (!running) return base::Error(base::ErrorCode::not_found, member.name + " is not running");
+  const auto target = TRY(executor.binary_path(releases.target)).string();
+  return make_test_pod(
+      member, running->image, target.substr(std::string_view(kImagePrefix).size()));
+}
+
 }  // namespace
 
 Platform kubernetes_platform() {
@@ -67,7 +78,8 @@ Platform kubernetes_platform() {
           .is_searched = [](const Search& search) { return !search.stateful_set.empty(); },
           .find_candidates = find_pods,
           .server_not_found = pod_not_running,
-          .copy_binary = copy_pod_binary};
+          .copy_binary = copy_pod_binary,
+          .make_test_servers = make_pod_test_servers};
 }
 
 }  // namespace platform

@@ -11,6 +11,7 @@
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/rollout.h"
+#include "platform/kubernetes/test_pod.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "tests/project_paths.h"
 #include "tests/support/fake_clock.h"
@@ -424,6 +425,24 @@ TEST_SUITE("platform: pods") {
     CHECK(trial["spec"]["restartPolicy"].text() == "Never");
     CHECK_FALSE(trial["metadata"]["labels"].find("app.kubernetes.io/name"));
     CHECK(trial["spec"]["volumes"].dump().find("laim") == std::string::npos);
+  }
+
+  TEST_CASE("a test Pod has a container for each server, expires, and has nothing of the members") {
+    const auto pod =
+        platform::test_pod(set_of(),
+                           {"nats-0", "nats", "nats:2.10.27", {}},
+                           "nats:2.11.17",
+                           {{"running-0", false, "port: 1"}, {"target-0", true, "port: 2"}});
+    const auto& containers = pod["spec"]["containers"].items();
+    REQUIRE(containers.size() == 2);
+    CHECK(containers[0]["image"].text() == "nats:2.10.27");
+    CHECK(containers[1]["image"].text() == "nats:2.11.17");
+    CHECK(containers[1]["args"].texts() ==
+          std::vector<std::string>{"-c", "/natsctl/config/target-0"});
+    CHECK(pod["metadata"]["annotations"]["natsctl/target-0"].text() == "port: 2");
+    CHECK(pod["spec"]["activeDeadlineSeconds"].integer() == 120);
+    for (const auto* of_member : {"configMap", "POD_NAME", "app.kubernetes.io/name"})
+      CHECK_FALSE(pod.dump().contains(of_member));
   }
 
   TEST_CASE("the responses of the API server and of kubectl's proxy are classified") {
