@@ -1,1 +1,1 @@
-module(probe DEPENDS base plan net cluster)
+module(probe DEPENDS base nats plan net cluster)

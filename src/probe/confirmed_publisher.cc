@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/confirmed_publisher.h"
 
+#include "probe/test_message.h"
+
 #include <fmt/core.h>
 
 namespace probe {
@@ -59,7 +61,7 @@ void ConfirmedPublisher::return_home() {
 bool ConfirmedPublisher::publish_and_confirm() {
   if (attempted_ > sent_here_) ledger_.resent(static_cast<std::int64_t>(attempted_ - sent_here_));
   for (; sent_here_ < unconfirmed_.size(); ++sent_here_) {
-    const auto number = std::to_string(unconfirmed_[sent_here_]);
+    const auto number = make_message(static_cast<std::uint64_t>(unconfirmed_[sent_here_]));
     if (!link_->connection->publish(servers_.subject, number)) return false;
     attempted_ = std::max(attempted_, sent_here_ + 1);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/handover_subscriber.h"
 
-#include "base/text.h"
+#include "probe/test_message.h"
 
 #include <algorithm>
 
@@ -51,8 +51,8 @@ base::Result<void> HandoverSubscriber::subscribe_on(ProbeConnection link) {
   const auto on_message =
       [this, has_received, connection = connections_](const net::Message& message) {
         has_received->store(true);
-        if (const auto number = base::parse_int(message.data)) {
-          ledger_.received(id_, connection, *number, clock_.now());
+        if (const auto number = number_of(message.data)) {
+          ledger_.received(id_, connection, static_cast<std::int64_t>(*number), clock_.now());
         } else {
           ledger_.greeted(id_, message.data);
         }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "probe/plain_subscriber.h"
 
-#include "base/text.h"
 #include "cluster/client_library.h"
+#include "probe/test_message.h"
 
 namespace probe {
 
@@ -15,8 +15,8 @@ base::Result<std::unique_ptr<net::NatsConnection>> connect_plain_subscriber(
   auto connection = TRY(net::NatsConnection::open(settings));
   const int id = ledger.add_subscriber(MessageLedger::Kind::plain);
   const auto on_message = [&ledger, &clock, id](const net::Message& message) {
-    if (const auto number = base::parse_int(message.data)) {
-      ledger.received(id, 0, *number, clock.now());
+    if (const auto number = number_of(message.data)) {
+      ledger.received(id, 0, static_cast<std::int64_t>(*number), clock.now());
     } else {
       ledger.greeted(id, message.data);
     }

@@ -10,7 +10,11 @@
 #include "gates/gate_waiter.h"
 #include "net/nats_connection.h"
 #include "playbook/playbook_reader.h"
-#include "rehearsal/load_writes.h"
+#include "probe/jetstream_requests.h"
+#include "probe/load_writes.h"
+#include "probe/test_message.h"
+#include "rehearsal/consumer_progress.h"
+#include "rehearsal/stream_copies.h"
 #include "rehearsal/stream_ledger.h"
 #include "rules/changes.h"
 
@@ -32,19 +36,18 @@ using base::Error;
 using base::ErrorCode;
 using base::Json;
 using base::Result;
+using probe::Write;
 using std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMaxMessages = 50'000;  // of all streams together
-constexpr std::uint64_t kMinSize = 32;
+constexpr std::uint64_t kMinSize = probe::kMinMessageSize;
 constexpr std::uint64_t kMaxSize = 512 * 1024;  // below max_payload, even in base64
 
 constexpr std::size_t kWindow = 256;    // unanswered requests of one kind
 constexpr auto kProgressTimeout = 3s;   // how long to wait for outstanding responses
 constexpr auto kApiRetryTimeout = 40s;  // JetStream takes time to become ready
 constexpr auto kApiTimeout = 2s;
-// Error code of the JetStream API: servers without statistics of their peers cannot place a stream.
-constexpr std::int64_t kNoPeers = 10005;
 
 constexpr auto kTick = 10ms;           // one message is published per tick
 constexpr auto kPullInterval = 200ms;  // by each consumer
@@ -52,7 +55,8 @@ constexpr int kPullBatch = 5;
 constexpr std::uint64_t kWritesPerRejection = 4;
 constexpr auto kTimerMargin = 10s;  // TTLs and schedules do not fire during an election
 
-constexpr auto kCatchUpTimeout = 60s;  // time for replicas and mirrors to catch up at the end
+constexpr auto kConsumerTimeout = 20s;  // for two elections and a reconnect
+constexpr auto kCatchUpTimeout = 60s;   // time for replicas and mirrors to catch up at the end
 
 // The consumer of a mirror or source acknowledges in batches, and the rest when it is idle.
 // Source: nats-server server/stream.go of 2.14, AckFlowControl.
@@ -93,7 +97,7 @@ struct Stream {
   StreamModel model;
   std::size_t client = 0;  // index of the connection to its account
   StreamLedger ledger;
-  LoadWrites writes;
+  probe::LoadWrites writes;
   std::uint64_t wanted = 0;  // messages to fill it with
   std::size_t size = kMinSize;
   std::uint64_t sent = 0;                              // also the next message number
@@ -105,6 +109,7 @@ struct Stream {
   std::vector<std::uint64_t> wrongly_stored = {};          // sequences
   std::map<std::uint64_t, base::WallTime> expiring = {};   // expiry time, by sequence
   std::map<std::uint64_t, base::WallTime> scheduled = {};  // due time, by message number
+  std::map<std::string, ConsumerProgress> progress = {};   // by consumer
 
   Stream(StreamModel its_model, std::size_t its_client, const StreamFilters& readers)
       : model(std::move(its_model)),
@@ -142,7 +147,7 @@ struct Stream {
   std::optional<std::uint64_t> content_of(const Json& message) const {
     const auto text = base::from_base64(message["data"].text());
     if (!text) return std::nullopt;
-    if (!model.config["allow_msg_counter"].boolean()) return number_of(*text);
+    if (!model.config["allow_msg_counter"].boolean()) return probe::number_of(*text);
     const auto json = Json::parse(*text);
     return json ? value_of_counter(*json) : std::nullopt;
   }
@@ -176,27 +181,6 @@ struct Client {
   std::string inbox = {};                           // prefix of all reply subjects
   std::map<std::string, std::size_t> streams = {};  // index by name
 };
-
-// The stream, the consumer and the sequence in the reply subject of a delivery:
-//   $JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.…
-//   $JS.ACK.<domain>.<account>.<stream>.<consumer>.<deliveries>.<stream sequence>.…
-// Source: ADR-15.
-struct Delivery {
-  std::string stream;
-  std::string consumer;
-  std::uint64_t sequence = 0;
-};
-
-std::optional<Delivery> parse_ack_subject(const std::string& reply) {
-  constexpr std::size_t kShort = 9;
-  if (!reply.starts_with("$JS.ACK.")) return std::nullopt;
-  const auto words = base::split(reply, '.');
-  const std::size_t at = words.size() > kShort ? 4 : 2;
-  if (words.size() < at + 4) return std::nullopt;
-  const auto sequence = base::parse_int(words[at + 3]);
-  if (!sequence) return std::nullopt;
-  return Delivery{words[at], words[at + 1], static_cast<std::uint64_t>(*sequence)};
-}
 
 }  // namespace
 
@@ -268,8 +252,10 @@ struct JetStreamLoad::State {
     auto& stream = streams[index];
     if (words[0] == "stored") on_stored(stream, number, message);
     if (words[0] == "repeated") on_repeated(stream, message);
-    if (words[0] == "confirmed" && !message.no_responders)
+    if (words[0] == "confirmed" && !message.no_responders) {
       stream.ledger.confirmed(words[3], number, base::wall_now());
+      stream.progress[words[3]].confirmed();
+    }
     if (words[0] == "read" && index == reading && !message.no_responders) {
       auto answer = Json::parse(message.data);
       if (answer) read[number] = *std::move(answer);
@@ -278,10 +264,10 @@ struct JetStreamLoad::State {
   }
 
   void on_message(const Client& client, const net::Message& message) {
-    if (message.reply.starts_with("$JS.FC."))  // flow control of a push consumer
+    if (probe::is_flow_control(message.reply))
       return static_cast<void>(client.connection->publish(message.reply, ""));
 
-    const auto delivery = parse_ack_subject(message.reply);
+    const auto delivery = probe::parse_ack_subject(message.reply);
     if (!delivery) {
       if (message.subject.starts_with(client.inbox + ".")) on_answer(client, message);
       return;
@@ -294,15 +280,17 @@ struct JetStreamLoad::State {
       auto& ledger = streams[index->second].ledger;
       ledger.delivered(delivery->consumer, delivery->sequence);
       ledger.acknowledged(delivery->consumer, delivery->sequence);
+      streams[index->second].progress[delivery->consumer].delivered(message.reply);
     }
+    send_ack(client, index->second, message.reply);
+  }
 
-    static_cast<void>(client.connection->publish(message.reply,
-                                                 "+ACK",
-                                                 fmt::format("{}.confirmed.{}.{}.{}",
-                                                             client.inbox,
-                                                             index->second,
-                                                             delivery->sequence,
-                                                             delivery->consumer)));
+  static void send_ack(const Client& client, std::size_t stream, const std::string& ack_subject) {
+    const auto delivery = probe::parse_ack_subject(ack_subject);
+    if (!delivery) return;
+    const auto reply = fmt::format(
+        "{}.confirmed.{}.{}.{}", client.inbox, stream, delivery->sequence, delivery->consumer);
+    static_cast<void>(client.connection->publish(ack_subject, "+ACK", reply));
   }
 
   // ---- Start
@@ -354,10 +342,7 @@ struct JetStreamLoad::State {
       json = answer ? Json::parse(answer->data) : Result<Json>(answer.error());
       if (json && !json->find("error")) return true;
       cause = json ? (*json)["error"]["description"].text() : json.error().what;
-      const auto error = json ? (*json)["error"] : Json();
-      const auto code = error["code"].integer();
-      const bool is_final = code == 404 || (code == 400 && error["err_code"].integer() != kNoPeers);
-      if (is_final) return Error(ErrorCode::refused, cause);
+      if (json && probe::is_final_error((*json)["error"])) return Error(ErrorCode::refused, cause);
       return false;
     };
 
@@ -380,10 +365,8 @@ struct JetStreamLoad::State {
       if (const auto subject = config["deliver_subject"].text();
           !subject.empty() && config["ack_policy"].text() != kAckOfCopies)
         TRY(subscribe(client, subject, config["deliver_group"].text()));
-      made = request(client,
-                     fmt::format("CONSUMER.DURABLE.CREATE.{}.{}", name, consumer),
-                     Json::object({{"stream_name", name}, {"config", consumer_to_create(config)}}),
-                     stop);
+      const auto creation = probe::create_consumer(name, consumer_to_create(config));
+      made = request(client, creation.operation, creation.payload, stop);
       if (!made) {
         return std::move(made).error().in(
             fmt::format("the sandbox rejected consumer {}/{}", stream.model.title(), consumer));
@@ -500,14 +483,12 @@ struct JetStreamLoad::State {
     const auto& client = clients[stream.client];
     for (const auto& config : stream.model.consumers) {
       if (!config["deliver_subject"].text().empty()) continue;
-      auto payload = Json::object({{"batch", kPullBatch}, {"no_wait", true}});
-      const auto& groups = config["priority_groups"].items();
-      if (!groups.empty()) payload.set("group", groups.front());
-      static_cast<void>(client.connection->publish(fmt::format("$JS.API.CONSUMER.MSG.NEXT.{}.{}",
-                                                               stream.model.name(),
-                                                               config["durable_name"].text()),
-                                                   payload.dump(),
-                                                   client.inbox + ".pull"));
+      const auto batch =
+          std::min<std::int64_t>(kPullBatch, config["max_batch"].integer(kPullBatch));
+      const auto next = probe::pull_messages(
+          stream.model.name(), config, Json::object({{"batch", batch}, {"no_wait", true}}));
+      static_cast<void>(
+          client.connection->publish(next.subject(), next.payload.dump(), client.inbox + ".pull"));
     }
   }
 
@@ -536,6 +517,55 @@ struct JetStreamLoad::State {
         return stream.answered >= stream.sent;
       });
     });
+  }
+
+  // Pulls, repeats the last ack, and returns what the consumer has not done yet. A missing consumer is
+  // reported by the ledger, and one without a leader by the comparison of the replicas.
+  std::string exercise_consumer(std::size_t index, const std::string& name) {
+    auto& stream = streams[index];
+    const auto& client = clients[stream.client];
+    const probe::ApiRequest query{fmt::format("CONSUMER.INFO.{}.{}", stream.model.name(), name)};
+    const auto answer = client.connection->request(query.subject(), "", kApiTimeout);
+    const auto info = answer ? Json::parse(answer->data) : Result<Json>(answer.error());
+    if (!info || info->find("error")) return {};
+
+    const std::lock_guard lock(mutex);
+    const auto& progress = stream.progress[name];
+    auto problem = progress.find_problem(*info);
+    if (problem.empty()) return problem;
+    pull(index);
+    if ((*info)["config"]["ack_policy"].text() != "none")
+      send_ack(client, index, progress.last_ack_subject());
+    return problem;
+  }
+
+  // Reports the consumers that have worked, but no longer deliver or take acks.
+  std::vector<std::string> find_stuck_consumers(const std::stop_token& stop) {
+    std::map<std::pair<std::size_t, std::string>, std::string> problems;
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+      const std::lock_guard lock(mutex);
+      for (auto& [name, progress] : streams[i].progress) {
+        progress.begin_check();
+        problems[{i, name}] = {};
+      }
+    }
+    const auto do_all_work = [&] {
+      for (auto& [consumer, problem] : problems)
+        problem = stop.stop_requested() ? "" : exercise_consumer(consumer.first, consumer.second);
+      std::erase_if(problems, [](const auto& entry) { return entry.second.empty(); });
+      return problems.empty();
+    };
+    const base::Wait wait{.timeout = kConsumerTimeout, .interval = kPullInterval};
+    if (!base::wait_until(wait, do_all_work, {.stop = stop})) return {};
+
+    std::vector<std::string> violations;
+    for (const auto& [consumer, problem] : problems) {
+      violations.push_back(fmt::format("stream {}: consumer {} {}",
+                                       streams[consumer.first].model.title(),
+                                       consumer.second,
+                                       problem));
+    }
+    return violations;
   }
 
   // A mirror that copies everything must have the messages that its origin confirmed.
@@ -905,7 +935,8 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
   state.traffic.join();
   state.wait_for_answers();
 
-  report.violations = wait_for_replicas(state.sandbox, poller, stop);
+  report.violations = state.find_stuck_consumers(stop);
+  report.violations.append_range(wait_for_replicas(state.sandbox, poller, stop));
   state.copy_to_mirrors();
   for (auto& stream : state.streams) {
     const std::lock_guard lock(state.mutex);

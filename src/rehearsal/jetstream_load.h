@@ -45,8 +45,8 @@ struct DataReport {
 
 // Generates JetStream load in a sandbox. Recreates the real cluster's streams and consumers, fills
 // the streams in proportion to their real size, and keeps publishing and acking during the upgrade.
-// Mirrors and sourcing streams are filled through their origin streams. See load_writes.h for the
-// messages.
+// Mirrors and sourcing streams are filled through their origin streams. See
+// probe/load_writes.h for the messages.
 //
 // Not thread-safe. Runs one publisher thread in addition to the libnats threads.
 class JetStreamLoad {
@@ -73,8 +73,8 @@ class JetStreamLoad {
   // start().
   void resume();
 
-  // Stops the traffic, waits until all replicas are current, and verifies that no confirmed message
-  // or ack was lost. Redelivery of an acked message is reported as a violation, except in two
+  // Stops the traffic, and verifies that the consumers still deliver and take acks. Then waits until all
+  // replicas are current, and verifies that no confirmed message or ack was lost. Redelivery of an acked message is reported as a violation, except in two
   // cases, where it is only counted:
   // - The ack was confirmed during one of the `unreliable` periods.
   // - The ack was confirmed just before a leader election, by a server version that confirms acks

@@ -14,6 +14,7 @@
 #include "output/console.h"
 #include "output/overview.h"
 #include "output/reports.h"
+#include "parity/test_target.h"
 #include "playbook/reload.h"
 #include "playbook/render.h"
 #include "rehearsal/config_validation.h"
@@ -45,7 +46,8 @@ const findings::Kind kSandboxDataDamaged(
      .why = "The data problem found in the rehearsal could also affect the real cluster's streams.",
      .explanation = "Test clients publish to and consume from the sandbox streams during the "
                     "upgrade. Afterwards, a stored message was missing or changed, an acked "
-                    "message was redelivered, or the data could not be read."});
+                    "message was redelivered, a consumer had stopped delivering or taking acks, or "
+                    "the data could not be read."});
 
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",
@@ -610,7 +612,12 @@ commands::RehearsalResult summarize(const Verdict& verdict, const commands::Revi
   }
 
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
-  if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
+  const bool blames_target = std::ranges::any_of(state.ending.risks, [](const std::string& entry) {
+    return findings::id_of(entry) == parity::kTargetDiffers.id ||
+           entry == parity::kTargetCrashed.id;
+  });
+  if ((verdict.run.exit_code() <= run::kPaused && !blames_target) ||
+      verdict.run.reason == run::Reason::not_rehearsed)
     return not_rehearsed(cause.empty() ? "the sandbox upgrade did not start" : cause);
   return {
       .reason = run::Reason::rehearsal_failed,

@@ -14,14 +14,6 @@
 
 namespace rehearsal {
 
-// Generates a payload that is fully determined by `number` and `size`, so that corruption can be
-// detected. `size` must be at least 32.
-std::string make_message(std::uint64_t number, std::size_t size);
-
-// Returns the message number encoded in a payload from make_message(), or nullopt if the payload is
-// corrupted.
-std::optional<std::uint64_t> number_of(std::string_view message);
-
 // Formats the first few numbers, as in "17, 18, 20, …".
 std::string numbers_text(const std::vector<std::uint64_t>& all);
 

@@ -111,6 +111,15 @@ struct ReloadRule {
   std::string what;  // optional message for the operator; {key} expands to the changed key
 };
 
+// A deliberate change of a result that the test of the target compares (src/parity).
+struct IntendedChange {
+  nats::Version since;
+  std::string operation;
+  std::vector<std::string> steps;  // whose results may differ
+  std::string what;
+  std::string source;
+};
+
 struct Rules {
   std::string reviewed;              // the date of the last review: "2026-12-27"
   std::vector<Series> series;        // oldest first
@@ -120,6 +129,7 @@ struct Rules {
   std::vector<Milestone> milestones;    // oldest first
   std::vector<ReloadRule> reload_keys;  // the first match applies
   std::vector<ReloadRule> reload_bugs;  // every match applies
+  std::vector<IntendedChange> intended_changes;
 
   const Incompatibility* find(std::string_view id) const;
   Rules only(Kind kind) const;  // a copy without the rules of other kinds

@@ -135,6 +135,17 @@ std::vector<ReloadRule> read_reload_rules(const base::Yaml& list) {
   return rules;
 }
 
+IntendedChange read_intended_change(const base::Yaml& yaml) {
+  base::YamlMap map(yaml);
+  IntendedChange change{.since = read_version(map.required("since")),
+                        .operation = map.required("operation").text(),
+                        .steps = read_argument(map.required("steps")).texts(),
+                        .what = map.required("what").text(),
+                        .source = map.required("source").text()};
+  map.finish();
+  return change;
+}
+
 Series read_series(const base::Yaml& yaml) {
   base::YamlMap map(yaml);
   Series series{.last = read_version(map.required("last")),
@@ -171,6 +182,10 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
     rules.milestones.push_back(read_milestone(item));
   rules.reload_keys = read_reload_rules(map.required("reload_keys"));
   rules.reload_bugs = read_reload_rules(map.required("reload_bugs"));
+  if (const auto changes = map.optional("intended_changes")) {
+    for (const auto& item : changes.items())
+      rules.intended_changes.push_back(read_intended_change(item));
+  }
 
   for (const auto& item : map.required("incompatibilities").items()) {
     auto incompatibility = read_incompatibility(item);

@@ -71,6 +71,16 @@ milestones:
   - { since: 2.14.0, index: 4, api_level: 4 }
   - { since: 2.15.0, index: 4, api_level: 5 }
 
+# Results that a release changes on purpose. The test of the target ignores these steps of the operation (src/parity) if the upgrade
+# goes from before `since` to it or a later release. A change on several branches has a row for each.
+intended_changes:
+  - { since: 2.11.16, operation: permissions, steps: [wildcard that includes a denied subject], source: CVE-2026-58252,
+      what: a deny rule also applies to a wildcard subscription that overlaps it }
+  - { since: 2.12.0, operation: permissions, steps: [wildcard that includes a denied subject], source: CVE-2026-58252,
+      what: the series began without that fix; the risk advisory-added reports it }
+  - { since: 2.12.7, operation: permissions, steps: [wildcard that includes a denied subject], source: CVE-2026-58252,
+      what: a deny rule also applies to a wildcard subscription that overlaps it }
+
 # The keys that a reload applies. The first matching row decides, and a key without a row needs a restart, as in nats-server.
 # reload_prediction.h lists what `when` can match. tests/unit/config/reload_catalog_test.cc sends each change to real servers.
 # Source: nats-server server/reload.go, diffOptions, in every tag from 2.9.0 to 2.14.5; seen with 2.15.1.

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "probe/load_writes.h"
+#include "probe/test_message.h"
 #include "rehearsal/jetstream_contents.h"
-#include "rehearsal/load_writes.h"
+#include "rehearsal/stream_copies.h"
 #include "rehearsal/stream_ledger.h"
 
 #include <doctest/doctest.h>
 
 using base::Json;
+using probe::LoadSubjects;
 using rehearsal::JetStreamPage;
-using rehearsal::LoadSubjects;
 using rehearsal::StreamLedger;
 
 namespace {
@@ -50,9 +52,9 @@ using Sequences = std::vector<std::uint64_t>;
 TEST_SUITE_BEGIN("rehearsal: data");
 
 TEST_CASE("the load uses the features that a stream allows, and no others") {
-  using Kind = rehearsal::Write::Kind;
+  using Kind = probe::Write::Kind;
   const auto kinds = [](const std::string& more) {
-    const rehearsal::LoadWrites writes(json(R"({"subjects":["a.*"])" + more + "}"));
+    const probe::LoadWrites writes(json(R"({"subjects":["a.*"])" + more + "}"));
     std::set<Kind> found;
     for (std::uint64_t number = 0; number < 20; ++number)
       found.insert(writes.write(number, 32, {}).kind);
@@ -71,9 +73,9 @@ TEST_CASE("work queue load includes far-future schedules and messages for a filt
   const rehearsal::StreamModel due{
       .config = json(R"({"name":"DUE","sources":[{"name":"TIMERS","filter_subject":"t.due"}]})")};
   const auto readers = rehearsal::find_stream_filters(timers, {timers, due});
-  const rehearsal::LoadWrites writes(timers.config, readers.filters);
+  const probe::LoadWrites writes(timers.config, readers.filters);
   const auto schedule = writes.write(0, 32, {});
-  CHECK(schedule.kind == rehearsal::Write::Kind::message);
+  CHECK(schedule.kind == probe::Write::Kind::message);
   CHECK(schedule.messages[0].headers[0].second.starts_with("@at 1970-01-02"));
   CHECK(writes.subjects().subject(6) == "t.due");
   rehearsal::StreamLedger ledger(timers.config, readers.copied);
@@ -94,7 +96,7 @@ TEST_CASE("the ledger notices a sequence that was acked for two different messag
 
 TEST_CASE("the load expects a rejection only from a stream that still has the first message") {
   const auto rejects = [](const std::string& config) {
-    const rehearsal::LoadWrites writes(json(config));
+    const probe::LoadWrites writes(json(config));
     return std::pair(!writes.duplicate(1, 32).messages.empty(),
                      !writes.conflict(1, 32).messages.empty());
   };
@@ -107,15 +109,15 @@ TEST_CASE("the load expects a rejection only from a stream that still has the fi
 
 TEST_CASE("a generated message has the requested size, and corruption is detected") {
   for (const std::size_t size : {32U, 100U, 5000U}) {
-    auto text = rehearsal::make_message(17, size);
+    auto text = probe::make_message(17, size);
     CHECK(text.size() == size);
-    CHECK(rehearsal::number_of(text) == 17);
+    CHECK(probe::number_of(text) == 17);
     text.back() = text.back() == 'A' ? 'B' : 'A';
-    CHECK_FALSE(rehearsal::number_of(text));
+    CHECK_FALSE(probe::number_of(text));
     text.pop_back();
-    CHECK_FALSE(rehearsal::number_of(text));
+    CHECK_FALSE(probe::number_of(text));
   }
-  CHECK_FALSE(rehearsal::number_of(""));
+  CHECK_FALSE(probe::number_of(""));
 }
 
 TEST_CASE("a stream must keep every confirmed message that its policies do not remove") {

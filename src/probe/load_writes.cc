@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rehearsal/load_writes.h"
+#include "probe/load_writes.h"
 
-#include "rehearsal/stream_ledger.h"
+#include "probe/test_message.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-namespace rehearsal {
+namespace probe {
 
 namespace {
 
@@ -107,4 +107,4 @@ Write LoadWrites::conflict(std::uint64_t number, std::size_t size) const {
                         {{"Nats-Expected-Last-Subject-Sequence", "0"}}}}};
 }
 
-}  // namespace rehearsal
+}  // namespace probe

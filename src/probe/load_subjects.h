@@ -2,28 +2,12 @@
 #pragma once
 
 #include "base/json.h"
-#include "rehearsal/jetstream_contents.h"
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-// Derives the configs of sandbox streams from the real ones, and generates subjects for test
-// messages. No I/O.
-namespace rehearsal {
-
-// Returns the config for recreating a stream or consumer in the sandbox. Drops settings, such as a
-// start sequence, that only make sense with the real stream's message history.
-base::Json stream_to_create(base::Json config);
-base::Json consumer_to_create(base::Json config);
-
-// The subject filters used by a stream's consumers and by the streams that mirror or source it.
-struct StreamFilters {
-  std::vector<std::string> filters = {};  // all filters, without duplicates
-  std::vector<std::string> copied = {};   // mirror and source filters; ">" if unfiltered
-};
-
-StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<StreamModel>& all);
+namespace probe {
 
 // Generates subjects for a stream's messages; for example, "orders.*.new" yields "orders.7.new".
 // Every eighth subject matches one of `filters`, so that filtered consumers receive messages too.
@@ -50,4 +34,4 @@ class LoadSubjects {
   bool is_transformed_ = false;
 };
 
-}  // namespace rehearsal
+}  // namespace probe

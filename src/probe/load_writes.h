@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "base/units.h"
 #include "net/nats_connection.h"
-#include "rehearsal/load_subjects.h"
+#include "probe/load_subjects.h"
 
 #include <cstdint>
 #include <string>
@@ -14,9 +14,9 @@
 //
 // Messages carry a Nats-Msg-Id, and KV keys are created with compare-and-set. Every fourth write
 // uses a TTL, a batch or a message schedule, if the stream allows one. Some scheduled messages are
-// due within seconds; others are due after the rehearsal and must still exist when it ends.
+// due within seconds; others are due after the test and must still exist when it ends.
 // Source: ADR-43 (TTL), ADR-49 (counters), ADR-50 (batches), ADR-51 (schedules).
-namespace rehearsal {
+namespace probe {
 
 struct Write {
   enum class Kind {
@@ -69,4 +69,4 @@ class LoadWrites {
   LoadSubjects subjects_;
 };
 
-}  // namespace rehearsal
+}  // namespace probe

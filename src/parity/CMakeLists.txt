@@ -1,0 +1,1 @@
+module(parity DEPENDS base nats findings rules plan net platform cluster probe)

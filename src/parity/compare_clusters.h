@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "parity/comparison.h"
+#include "parity/test_cluster.h"
+#include "platform/test_servers.h"
+
+#include <string>
+#include <vector>
+
+namespace parity {
+
+struct Request {
+  platform::TestReleases releases;
+  Usage usage;
+  std::vector<std::string> accepted = {};  // operations whose differences do not end the test early
+};
+
+struct Report {
+  std::size_t compared = 0;  // runs of operations that had the same results
+  // At most one for each operation, the most basic first. The test ends after a few.
+  std::vector<Difference> differences = {};
+  std::vector<std::string> unsupported = {};  // operations that the running version lacks
+  std::vector<std::string> undecided = {};    // operations that could not be compared
+  std::string crash = {};                     // how a server exited because of the target
+  std::string obstacle = {};                  // why nothing was tested
+};
+
+// Waits for two clusters that have just been started, runs the operations on both, and compares the
+// results. Can be canceled through the thread's WaitContext.
+Report compare_clusters(const TestCluster& running,
+                        const TestCluster& target,
+                        const Request& request);
+
+}  // namespace parity

@@ -1,0 +1,1 @@
+tests(parity_tests DEPENDS parity test_support)
