@@ -6,6 +6,7 @@
 #include "actions/common/route_rejection.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/replicas.h"
+#include "actions/target_test.h"
 #include "base/text.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
@@ -15,6 +16,8 @@
 #include "findings/acceptances.h"
 #include "net/dialer.h"
 #include "net/reachability.h"
+#include "parity/test_target.h"
+#include "platform/exit_evidence.h"
 #include "platform/platform.h"
 #include "platform/temp_node_neighbor.h"
 #include "playbook/playbook.h"
@@ -141,6 +144,24 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
                   address.text()));
 }
 
+// Stops the run once if the node that it is about to start again has crashed with the target. A mere
+// SIGKILL may have come from an operator or the kernel.
+Result<void> check_previous_exit(Context& context,
+                                 platform::Executor& executor,
+                                 const cluster::Snapshot& now) {
+  if (!context.temp_node_expected ||
+      (context.found && !findings::with_id(*context.found, parity::kTargetCrashed.id).empty()))
+    return {};
+  const auto exit = executor.find_exit({});
+  if (!exit || !platform::begins_stack_trace(exit->log) || parity::blames_environment(exit->log))
+    return {};
+  const auto version = TRY(executor.facts()).active_release;
+  if (!is_untried_target(context.plan, now, version)) return {};
+  const findings::Findings found = {temp_node_crash(version, "crashed with " + exit->log)};
+  context.run.record_findings(found);
+  return findings::refusal(found, context.plan.policy.accept);
+}
+
 StepResult start_temp_node(Context& context) {
   const auto* temp = TRY(require_temp_node(context));
   const auto node = with_generated_config(*temp);
@@ -151,6 +172,7 @@ StepResult start_temp_node(Context& context) {
 
   auto* executor = TRY(executor_of(context, node.name));
   const auto now = context.poller.fetch(cluster::Freshness::health());
+  TRY(check_previous_exit(context, *executor, now));
   const auto version = TRY(release::stage_temp_node(context.plan, now, context.executors));
   // The config depends on the version, which is a member's if the target release is not at hand.
   auto plan = context.plan;

@@ -6,6 +6,7 @@
 #include "base/process.h"
 #include "net/network.h"
 #include "output/console.h"
+#include "parity/test_target.h"
 #include "platform/hosts.h"
 
 namespace cli {
@@ -18,6 +19,7 @@ struct Environment {
   base::Commands& commands;  // runs local commands
   net::Network& network;     // monitoring and NATS requests
   platform::Hosts& hosts;    // executors and the Kubernetes API
+  parity::Tester& tester;    // the test of the target
   output::Console& console;
 };
 
@@ -29,6 +31,7 @@ class EnvironmentScope {
         commands_(environment.commands),
         network_(environment.network),
         hosts_(environment.hosts),
+        tester_(environment.tester),
         console_(environment.console) {}
 
  private:
@@ -36,6 +39,7 @@ class EnvironmentScope {
   base::Injected<base::Commands> commands_;
   base::Injected<net::Network> network_;
   base::Injected<platform::Hosts> hosts_;
+  base::Injected<parity::Tester> tester_;
   base::Injected<output::Console> console_;
 };
 

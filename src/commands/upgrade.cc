@@ -3,6 +3,7 @@
 
 #include "actions/common/route_rejection.h"
 #include "actions/maintenance.h"
+#include "actions/target_test.h"
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "cluster/snapshot_summary.h"
@@ -15,6 +16,7 @@
 #include "commands/unfinished_run.h"
 #include "commands/web_page.h"
 #include "commands/window.h"
+#include "parity/test_target.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
 #include "playbook/operation_type.h"
@@ -101,6 +103,19 @@ findings::Findings suspect_edited_config(const Review& review) {
       {},
       "The temporary node failed to join with the edited config.",
       "Compare the edited cluster block and its certificates with those of the running servers.")};
+}
+
+// Returns the risk if the temporary node has exited, ran the target, and does not blame its host.
+findings::Findings suspect_target(const Session& session,
+                                  const plan::Plan& plan,
+                                  const run::RunState& state) {
+  const auto release = release::release_of_temp(plan);
+  if (state.failure.progress != actions::Progress::start_failed ||
+      state.failure.evidence == actions::Evidence::none || !release ||
+      parity::blames_environment(state.message) ||
+      !actions::is_untried_target(plan, session.poller->cached(), release->version))
+    return {};
+  return {actions::temp_node_crash(release->version, "exited")};
 }
 
 // A run, or the exit code if it was not started.
@@ -305,16 +320,21 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
       return has_failed_for_temp_node(hop.plan, state);
     };
     auto summary = proxy.after(execute_after_previous(hop, make_new_run(review), attempt));
-    if (summary.is_asked_to_stop || !attempt.will_retry(run::fold(summary.events))) return summary;
+    const auto state = run::fold(summary.events);
+    if (summary.is_asked_to_stop || !attempt.will_retry(state)) return summary;
 
+    const auto crash = suspect_target(session, hop.plan, state);
     const auto advice = find_network_advice(session, summary);
-    output::print_error("continuing without the temporary node" +
-                        (advice.empty() ? "" : ". " + advice));
+    if (findings::blocking(crash, hop.plan.policy.accept).empty()) {
+      output::print_error("continuing without the temporary node" +
+                          (advice.empty() ? "" : ". " + advice));
+    }
     options.deadline = summary.deadline;
     temp_node->use = plan::TempNode::Use::never;
     session.poller->remove(temp_node->node.name);
     prompt = {.yes = prompt.yes, .inherited = prompt.inherited, .network_advice = advice};
     if (advice.empty()) findings::append(prompt.inherited, suspect_edited_config(review));
+    findings::append(prompt.inherited, crash);
   }
 }
 

@@ -157,6 +157,9 @@ void Scenario::affect_server(Host& host, const Words& words) {
   const auto& event = words.at(1);
   if (event == "crashes") {
     world().crash(host);
+  } else if (event == "panics") {
+    world().crash(host);
+    host.exits.back() = {host.exits.back().process, "exit code 2", "panic: index out of range"};
   } else if (event == "is-supervised") {
     host.is_supervised = true;
   } else if (event == "crash-loops") {

@@ -58,7 +58,7 @@ class HostExecutor final : public platform::Executor {
       return id.pid == 0 || one.process == id;
     });
     if (exit == host_.exits.rend()) return platform::ServerExit();
-    return platform::ServerExit{exit->signal.empty() ? shutdown : crash, exit->signal};
+    return platform::ServerExit{exit->signal.empty() ? shutdown : crash, exit->signal, exit->log};
   }
 
   Result<void> restart(const platform::RestartSpec& spec) override {

@@ -28,7 +28,7 @@ base::CommandResult copy_running_binary(const World& world,
 
 Simulation::Simulation()
     : stream_(::open_memstream(&buffer_, &size_)),
-      scope_({world.clock, *this, *this, *this, *this}) {}
+      scope_({world.clock, *this, *this, *this, tester_, *this}) {}
 
 Simulation::~Simulation() {
   std::fclose(stream_);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/environment.h"
+#include "tests/scenario/simulation/tester.h"
 #include "tests/scenario/simulation/world.h"
 #include "tests/support/environment.h"
 
@@ -57,6 +58,7 @@ class Simulation final : base::Commands, net::Network, platform::Hosts, output::
   std::size_t size_ = 0;
   std::size_t taken_ = 0;
   std::FILE* const stream_;
+  Tester tester_;
   const cli::EnvironmentScope scope_;
 };
 

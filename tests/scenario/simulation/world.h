@@ -63,6 +63,7 @@ struct Server {
 struct Exit {
   base::ProcessId process;
   std::string signal;  // "SIGKILL" for a crash; empty if an operator has stopped the server
+  std::string log = {};
 };
 
 struct Host {
