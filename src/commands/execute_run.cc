@@ -369,6 +369,7 @@ RunSummary run_steps(Session& session,
       [&](base::Time time) { return session.poller->cached_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);
+  actions::TargetTest target_test;
   run::RunnerContext context{
       .plan = session.plan,
       .actions = actions,
@@ -377,7 +378,8 @@ RunSummary run_steps(Session& session,
       .poller = *session.poller,
       .clock = *session.clock,
       .wait_at_gate = [&](const auto& request) { return waiter.wait(request); },
-      .observe = make_node_observer(session)};
+      .observe = make_node_observer(session),
+      .target_test = &target_test};
 
   auto runner_settings = runner_options(session, active_run, stops, traffic, options);
   if (probe->is_missing)

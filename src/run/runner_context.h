@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
+#include "actions/target_test.h"
 #include "base/process.h"
 #include "cluster/flow_watch.h"
 #include "gates/gate_waiter.h"
@@ -40,6 +41,7 @@ struct RunnerContext {
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
   ConsumerRecovery* consumer_recovery = nullptr;  // optional
   canary::Observer* canary = nullptr;             // set by Execution during canary analysis
+  actions::TargetTest* target_test = nullptr;     // optional
 };
 
 // Selects which test messages count as lost: only those proven lost so far, or also those still

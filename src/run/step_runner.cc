@@ -100,6 +100,12 @@ std::string describe_stability_wait(const playbook::Step& step, const RunState& 
                      base::format_duration(step.gate->stable_for));
 }
 
+bool has_changed_member(const RunState& state) {
+  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
+    return step.is_of_member() && state.phase_of(step.node) > NodePhase::activated;
+  });
+}
+
 // Replaces numbers, as in "4 clients" and "2.5s", but not the digits in names like "n4".
 std::string without_numbers(const std::string& text) {
   static const std::regex number(R"(\b\d[\d.]*)");
@@ -262,6 +268,8 @@ StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& 
   auto& context = call.context;
   if (guard_.deadline && step.type().is_best_effort() && !step.is_undo())
     context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinBestEffortTime);
+  if (context_.target_test != nullptr && !has_changed_member(recorder_.state()))
+    TRY(context_.target_test->guard(context));
   TRY(actions::avoid_damaged_leaders(context));
   if (TRY(action->probe(context)) == actions::ActionStatus::yes) {
     TRY(recorder_.record(

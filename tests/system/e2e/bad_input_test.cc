@@ -38,6 +38,7 @@ namespace {
 void check_recovered(const std::string& instead, const std::string& expected_message) {
   TestbedOptions options;
   options.gate_timeout = "5s";
+  options.accepted = {"target-differs", "target-crashed"};  // lets the binary reach a member
   Testbed testbed(options);
   testbed.up();
   const auto before = testbed.server_ids();

@@ -77,7 +77,8 @@ TEST_CASE("real servers, killed at random times: same result, one start per node
 
 TEST_CASE(
     "slow: killed at every event of a failing upgrade: the node is recovered, and the run halts") {
-  const auto options = e2e::quick();
+  auto options = e2e::quick();
+  options.accepted = {"target-differs", "target-crashed"};  // lets the binary reach a member
   Testbed testbed(options);
   testbed.up();
   const auto& before = options.from.version;

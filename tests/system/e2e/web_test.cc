@@ -57,6 +57,7 @@ void wait_for_browser(const std::future<void>& browser, const Condition& is_met)
 e2e::TestbedOptions with_short_gates() {
   e2e::TestbedOptions setup;
   setup.gate_timeout = "8s";
+  setup.accepted = {"target-differs", "target-crashed"};  // lets the binary reach a member
   setup.temp_binary = setup.to.binary;
   return setup;
 }
