@@ -7,7 +7,8 @@
 #include "parity/test_target.h"
 
 #include <algorithm>
-#include <atomic>
+#include <condition_variable>
+#include <mutex>
 
 #include <fmt/format.h>
 
@@ -55,7 +56,9 @@ std::vector<std::string> accepted_operations(const findings::Acceptances& accept
 struct TargetTest::Progress {
   platform::TestReleases releases;
   parity::Report report;  // belongs to the thread until it is done
-  std::atomic<bool> is_done = false;
+  std::mutex mutex;       // protects `is_done`
+  std::condition_variable_any changed;
+  bool is_done = false;
   bool is_recorded = false;
   std::optional<base::Thread> thread;
 };
@@ -84,7 +87,9 @@ void TargetTest::start(const Context& context, const playbook::Step& staging) {
   progress_->thread.emplace([&progress = *progress_, test](const std::stop_token& stop) {
     const base::WaitScope scope({.stop = stop});
     progress.report = test();
+    const std::lock_guard lock(progress.mutex);
     progress.is_done = true;
+    progress.changed.notify_all();
   });
 }
 
@@ -102,8 +107,15 @@ base::Result<void> TargetTest::guard(Context& context) {
   const auto& [running, target] = progress_->releases;
   const base::Wait wait{
       .progress = fmt::format("comparing {} with {} on test servers", target, running),
-      .interval = base::milliseconds(20)};
-  TRY(context.wait_until(wait, [&] { return progress_->is_done.load(); }));
+      .interval = {}};
+  const auto has_ended = [&] {
+    std::unique_lock lock(progress_->mutex);
+    const auto deadline = context.clock.now() + base::milliseconds(250);
+    context.clock.wait_on(
+        progress_->changed, lock, context.stop, deadline, [&] { return progress_->is_done; });
+    return progress_->is_done;
+  };
+  TRY(context.wait_until(wait, has_ended));
   const auto& report = progress_->report;
   const auto found = parity::findings_of(report, progress_->releases);
   if (!std::exchange(progress_->is_recorded, true)) {

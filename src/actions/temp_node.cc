@@ -144,22 +144,18 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
                   address.text()));
 }
 
-// Stops the run once if the node that it is about to start again has crashed with the target. A mere
-// SIGKILL may have come from an operator or the kernel.
-Result<void> check_previous_exit(Context& context,
-                                 platform::Executor& executor,
-                                 const cluster::Snapshot& now) {
-  if (!context.temp_node_expected ||
-      (context.found && !findings::with_id(*context.found, parity::kTargetCrashed.id).empty()))
-    return {};
+// Records a risk if the node that is about to be started again has crashed with the target. The runner
+// then stops before the next member does. A mere SIGKILL may have come from an operator or the kernel.
+void report_previous_crash(Context& context,
+                           platform::Executor& executor,
+                           const cluster::Snapshot& now) {
+  if (!context.temp_node_expected) return;
   const auto exit = executor.find_exit({});
   if (!exit || !platform::begins_stack_trace(exit->log) || parity::blames_environment(exit->log))
-    return {};
-  const auto version = TRY(executor.facts()).active_release;
-  if (!is_untried_target(context.plan, now, version)) return {};
-  const findings::Findings found = {temp_node_crash(version, "crashed with " + exit->log)};
-  context.run.record_findings(found);
-  return findings::refusal(found, context.plan.policy.accept);
+    return;
+  const auto facts = executor.facts();
+  if (!facts || !is_untried_target(context.plan, now, facts->active_release)) return;
+  context.run.record_findings({temp_node_crash(facts->active_release, "crashed with " + exit->log)});
 }
 
 StepResult start_temp_node(Context& context) {
@@ -172,7 +168,7 @@ StepResult start_temp_node(Context& context) {
 
   auto* executor = TRY(executor_of(context, node.name));
   const auto now = context.poller.fetch(cluster::Freshness::health());
-  TRY(check_previous_exit(context, *executor, now));
+  report_previous_crash(context, *executor, now);
   const auto version = TRY(release::stage_temp_node(context.plan, now, context.executors));
   // The config depends on the version, which is a member's if the target release is not at hand.
   auto plan = context.plan;

@@ -14,6 +14,7 @@
 #include "cluster/restart_risks.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
+#include "parity/test_target.h"
 #include "platform/fact_cache.h"
 #include "platform/last_output.h"
 #include "playbook/operation_type.h"
@@ -104,6 +105,17 @@ bool has_changed_member(const RunState& state) {
   return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
     return step.is_of_member() && state.phase_of(step.node) > NodePhase::activated;
   });
+}
+
+// Keeps a member from being changed to a target that has failed its test, or has crashed since as the
+// temporary node.
+Result<void> check_target(actions::TargetTest* test, actions::Context& context, const RunState& state) {
+  if (test != nullptr && !has_changed_member(state)) TRY(test->guard(context));
+  const auto& step = context.step;
+  if (!step.is_of_member() || step.is_undo() || state.phase_of(step.node) > NodePhase::preparing)
+    return {};
+  return findings::refusal(findings::with_id(state.findings, parity::kTargetCrashed.id),
+                           context.plan.policy.accept);
 }
 
 // Replaces numbers, as in "4 clients" and "2.5s", but not the digits in names like "n4".
@@ -268,8 +280,7 @@ StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& 
   auto& context = call.context;
   if (guard_.deadline && step.type().is_best_effort() && !step.is_undo())
     context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinBestEffortTime);
-  if (context_.target_test != nullptr && !has_changed_member(recorder_.state()))
-    TRY(context_.target_test->guard(context));
+  TRY(check_target(context_.target_test, context, recorder_.state()));
   TRY(actions::avoid_damaged_leaders(context));
   if (TRY(action->probe(context)) == actions::ActionStatus::yes) {
     TRY(recorder_.record(

@@ -7,7 +7,6 @@
 #include "net/socket.h"
 #include "parity/operation.h"
 #include "parity/test_stream.h"
-#include "platform/host/script_call.h"
 #include "platform/host/test_processes.h"
 #include "rules/catalog.h"
 #include "tests/support/eventually.h"
@@ -25,7 +24,7 @@ class EditedServers final : public platform::TestServers {
   EditedServers(const Release& running, const Release& target)
       : releases{running.version, target.version},
         servers_(platform::make_test_processes(
-            {}, platform::kNobody, {running.binary}, {target.binary})) {}
+            {}, "own", {running.binary}, {target.binary})) {}
 
   std::string host() const override { return servers_->host(); }
 
@@ -121,7 +120,7 @@ TEST_SUITE("parity: test of the target") {
       }};
     };
     const auto servers = platform::make_test_processes(
-        {}, platform::kNobody, copy_of(Release::broker()), copy_of(Release::broker_next()));
+        {}, "own", copy_of(Release::broker()), copy_of(Release::broker_next()));
     const platform::TestReleases releases{Release::broker().version,
                                           Release::broker_next().version};
     const auto report = parity::test_target(*servers, {releases, {}});
