@@ -155,7 +155,8 @@ void report_previous_crash(Context& context,
     return;
   const auto facts = executor.facts();
   if (!facts || !is_untried_target(context.plan, now, facts->active_release)) return;
-  context.run.record_findings({temp_node_crash(facts->active_release, "crashed with " + exit->log)});
+  context.run.record_findings(
+      {temp_node_crash(facts->active_release, "crashed with " + exit->log)});
 }
 
 StepResult start_temp_node(Context& context) {

@@ -109,7 +109,9 @@ bool has_changed_member(const RunState& state) {
 
 // Keeps a member from being changed to a target that has failed its test, or has crashed since as the
 // temporary node.
-Result<void> check_target(actions::TargetTest* test, actions::Context& context, const RunState& state) {
+Result<void> check_target(actions::TargetTest* test,
+                          actions::Context& context,
+                          const RunState& state) {
   if (test != nullptr && !has_changed_member(state)) TRY(test->guard(context));
   const auto& step = context.step;
   if (!step.is_of_member() || step.is_undo() || state.phase_of(step.node) > NodePhase::preparing)

@@ -237,8 +237,10 @@ Result<Facts> HostExecutor::facts() {
   if (is_caching_facts() && node_.executor.container.empty() &&
       !find_cached_response(node_.executor, verbs.front())) {
     if (!staged_version_.empty()) verbs.push_back({"size", binary_file(staged_version_).string()});
-    // The context is often not needed, so prefetch it only where that saves a round trip.
-    if (node_.executor.is_remote() && (!recorded_process_ || recorded_process_ != seen_process_))
+    // The context is often not needed, so prefetch it only where that saves a round trip, or
+    // where a server that was seen before has yet to be adopted.
+    if (node_.executor.is_remote() ? !recorded_process_ || recorded_process_ != seen_process_
+                                   : seen_process_ && !recorded_process_)
       verbs.push_back({"found-context"});
   }
   const auto response = TRY(run_verbs(verbs)).front();

@@ -23,8 +23,7 @@ class EditedServers final : public platform::TestServers {
  public:
   EditedServers(const Release& running, const Release& target)
       : releases{running.version, target.version},
-        servers_(platform::make_test_processes(
-            {}, "own", {running.binary}, {target.binary})) {}
+        servers_(platform::make_test_processes({}, "own", {running.binary}, {target.binary})) {}
 
   std::string host() const override { return servers_->host(); }
 
