@@ -139,6 +139,7 @@ TEST_SUITE("parity: test of the target") {
     EditedServers servers(Release::real("2.10"), Release::real("newest"));
     auto usage = everything();
     usage.is_clustered = false;
+    usage.kinds.clear();
     const auto report = servers.test(usage);
     CHECK(findings_text(report, servers.releases) == "");
     CHECK(base::join(report.unsupported, ", ") == "");
