@@ -59,11 +59,13 @@ void move_leader(Exercise& test, Asset& asset, int server) {
 
 // Each leader continues with what it has replicated from the other version.
 void leader_changes(Exercise& test) {
+  constexpr int kNewServer = 0;
+  constexpr int kOldServer = 2;
   test.allow(test.election_time());
   TestStream stream(test);
   TestConsumer consumer(stream);
   std::size_t count = 0;
-  for (const int server : {2, 0, 2}) {
+  for (const int server : {kOldServer, kNewServer, kOldServer}) {
     move_leader(test, stream, server);
     move_leader(test, consumer, server);
     if (count > 0) {
