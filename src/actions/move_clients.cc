@@ -4,8 +4,8 @@
 #include "actions/common/best_effort.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/for_each_group.h"
-#include "cluster/consumer_watch.h"
 #include "cluster/io/stream_access.h"
+#include "cluster/ordered_consumers.h"
 
 #include <algorithm>
 #include <map>

@@ -123,7 +123,7 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   Inboxes silent;
   const auto inboxes = inboxes_.find(lost.account);
   // A leadership change notification may still be in flight during the first sample.
-  const auto since = lost.since + cluster::ConsumerWatch::kPullRetryTime / 4;
+  const auto since = lost.since + cluster::PullState::kRetryTime / 4;
   const auto first =
       std::ranges::find_if(times_, [&](const auto& time) { return time.first >= since; });
   if (inboxes == inboxes_.end() || first == times_.end() || first + 1 == times_.end())
@@ -181,7 +181,7 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
             in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
       return false;
   }
-  return std::cmp_greater_equal(compared + in_period, cluster::ConsumerWatch::kMinDeliveries);
+  return std::cmp_greater_equal(compared + in_period, cluster::PullState::kMinDeliveries);
 }
 
 InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
@@ -208,7 +208,7 @@ std::vector<StalledClient> InboxHistory::identify(
   std::vector<StalledClient> stalled;
   for (std::size_t i = 0; i < lost.size(); ++i) {
     if (times_.empty() ||
-        times_.back().first - lost[i].since < cluster::ConsumerWatch::kPullRetryTime)
+        times_.back().first - lost[i].since < cluster::PullState::kRetryTime)
       continue;
 
     std::set<Connection> connections;

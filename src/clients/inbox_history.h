@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/consumer_watch.h"
+#include "cluster/pull_state.h"
 #include "nats/monitoring.h"
 
 #include <cstdint>
@@ -52,7 +52,7 @@ class InboxHistory {
 
   // Identifies the stalled clients of the consumers in `lost`, whose pull requests were lost. A
   // client is returned only if it unambiguously matches one of these consumers and has not pulled
-  // for ConsumerWatch::kPullRetryTime. Omits clients whose library is not known to resume pulling
+  // for PullState::kRetryTime. Omits clients whose library is not known to resume pulling
   // after a reconnect.
   std::vector<StalledClient> identify(const std::vector<cluster::LostPull>& lost) const;
 

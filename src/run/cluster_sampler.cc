@@ -35,7 +35,7 @@ std::string summarize_changes(std::vector<std::string> news) {
 
 ClusterSampler::ClusterSampler(Journal& journal,
                                base::Clock& clock,
-                               cluster::FlowWatch& flows,
+                               cluster::FlowTracker& flows,
                                std::function<cluster::Snapshot()> latest,
                                std::function<std::optional<probe::Gaps>()> take_gaps)
     : thread_(
@@ -48,7 +48,8 @@ ClusterSampler::ClusterSampler(Journal& journal,
             while (clock.wait(kComparisonInterval, stop)) {
               const auto now = latest();
               auto servers = cluster::server_statuses(now);
-              auto news = summarize_changes(flows.observe(now, clock.now()));
+              flows.observe(now, clock.now());
+              auto news = summarize_changes(flows.take_news());
               auto broken = links.observe(now);
               broken.resize(std::min(broken.size(), kMaxLinks));
               if (clock.now() < due && have_same_states(servers, written) && news.empty() &&

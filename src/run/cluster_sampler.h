@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 #include "run/journal.h"
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace run {
 
-// Periodically writes cluster samples to the journal and feeds them to the FlowWatch. Runs on its
+// Periodically writes cluster samples to the journal and feeds them to the FlowTracker. Runs on its
 // own thread until destroyed, so that outputs stay current while a step blocks.
 //
 // A sample is written every two seconds, and whenever a server's state or version changes or a
@@ -24,7 +24,7 @@ class ClusterSampler {
   // send network requests. The referenced objects must outlive the sampler.
   ClusterSampler(Journal& journal,
                  base::Clock& clock,
-                 cluster::FlowWatch& flows,
+                 cluster::FlowTracker& flows,
                  std::function<cluster::Snapshot()> latest,
                  std::function<std::optional<probe::Gaps>()> take_gaps);
 

@@ -27,10 +27,12 @@ bool can_list_clients(const cluster::Sample& sample) {
 
 ConsumerRecovery::ConsumerRecovery(const plan::Plan& plan,
                                    cluster::Poller& poller,
+ cluster::FlowTracker& flows,
                                    base::Clock& clock,
                                    std::function<bool()> may_act)
     : plan_(plan),
       poller_(poller),
+ flows_(flows),
       clock_(clock),
       may_act_(std::move(may_act)),
       thread_([this](const std::stop_token& stop) { work(stop); }) {}
@@ -40,15 +42,15 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
   const bool may_get_access = cluster::system_settings(plan_).has_value();
   auto due = clock_.now();
   do {
-    const bool is_urgent = watch_.is_unsettled(clock_.now());
+    const bool is_urgent = flows_.is_unsettled(clock_.now());
     auto now = poller_.cached();
     const auto paced = cluster::Freshness::paced(now);
     if (is_urgent && cluster::jetstream_time(now) <= clock_.now() - paced.max_jetstream_age)
       now = poller_.fetch(paced);
     const auto time = clock_.now();
-    watch_.observe(now, time);
+    flows_.observe(now, time);
 
-    if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
+    if (!may_get_access || !flows_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
     if (record_clients(now)) disconnect_stalled_clients(now);
     due = time +
           std::max<base::nanoseconds>(kListingInterval, kListingIdleFactor * (clock_.now() - time));
@@ -94,7 +96,7 @@ bool ConsumerRecovery::is_due(const clients::StalledClient& client) const {
 
 void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) {
   auto* system = poller_.system();
-  const auto lost = watch_.lost_pulls();
+  const auto lost = flows_.lost_pulls();
   const auto stalled = inboxes_.identify(lost);
   if (!lost.empty())
     base::log::debug(
@@ -132,14 +134,14 @@ void ConsumerRecovery::begin_step() {
 }
 
 bool ConsumerRecovery::is_settled() {
-  if (!watch_.has_active_pulls(clock_.now())) return true;
+  if (!flows_.has_active_pulls(clock_.now())) return true;
   const auto now = poller_.fetch(cluster::Freshness::paced(poller_.cached()));
-  watch_.observe(now, clock_.now());
-  return !watch_.is_unsettled(clock_.now());
+  flows_.observe(now, clock_.now());
+  return !flows_.is_unsettled(clock_.now());
 }
 
 ConsumerReport ConsumerRecovery::report() const {
-  ConsumerReport report{.stalled = watch_.stalled_consumers()};
+  ConsumerReport report{.stalled = flows_.stalled_consumers()};
   const std::lock_guard lock(mutex_);
   report.disconnected = disconnected_;
   return report;

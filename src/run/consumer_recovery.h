@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "clients/inbox_history.h"
-#include "cluster/consumer_watch.h"
+#include "cluster/flow_tracker.h"
 #include "cluster/io/poller.h"
 #include "plan/plan.h"
 #include "run/event.h"
@@ -33,6 +33,7 @@ class ConsumerRecovery {
   // object.
   ConsumerRecovery(const plan::Plan& plan,
                    cluster::Poller& poller,
+                   cluster::FlowTracker& flows,
                    base::Clock& clock,
                    std::function<bool()> may_act);
 
@@ -52,9 +53,9 @@ class ConsumerRecovery {
 
   const plan::Plan& plan_;
   cluster::Poller& poller_;
+  cluster::FlowTracker& flows_;
   base::Clock& clock_;
   const std::function<bool()> may_act_;
-  cluster::ConsumerWatch watch_;
   clients::InboxHistory inboxes_;  // used only by the background thread
 
   mutable std::mutex mutex_;

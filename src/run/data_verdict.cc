@@ -6,7 +6,7 @@
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/data_loss.h"
 #include "cluster/dead_letters.h"
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 #include "cluster/restart_risks.h"
 #include "playbook/playbook.h"
 #include "run/next_steps.h"

@@ -122,7 +122,7 @@ void drop_symptoms(std::vector<std::string>& risks,
   });
 }
 
-findings::Findings find_skipped_messages(const cluster::FlowWatch& flows) {
+findings::Findings find_skipped_messages(const cluster::FlowTracker& flows) {
   findings::Findings found;
   for (const auto& consumer : flows.consumers_in_doubt())
     found.push_back(cluster::kMessagesSkipped.at(

@@ -114,7 +114,7 @@ struct BaselineRecorded {
 };
 
 // A periodic sample of the cluster state, used only for display. Event::text has one line for each
-// stream or consumer that stalled or recovered since the previous sample (cluster/flow_watch.h).
+// stream or consumer that stalled or recovered since the previous sample (cluster/flow_tracker.h).
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};

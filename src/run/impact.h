@@ -3,7 +3,7 @@
 
 #include "actions/failure.h"
 #include "cluster/diagnosis.h"
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 #include "findings/finding.h"
 #include "run/run_state.h"
 

@@ -4,7 +4,7 @@
 #include "actions/action.h"
 #include "actions/target_test.h"
 #include "base/process.h"
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 #include "gates/gate_waiter.h"
 #include "run/leases.h"
 #include "run/next_steps.h"
@@ -38,7 +38,7 @@ struct RunnerContext {
   // rollback_checks.h.
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // Detects stalled streams and consumers. Fed by a ClusterSampler.
-  std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
+  std::shared_ptr<cluster::FlowTracker> flows = std::make_shared<cluster::FlowTracker>();
   ConsumerRecovery* consumer_recovery = nullptr;  // optional
   canary::Observer* canary = nullptr;             // set by Execution during canary analysis
   actions::TargetTest* target_test = nullptr;     // optional

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/inbox_history.h"
 
+#include "cluster/flow_tracker.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_jetstream.h"
 
@@ -30,7 +31,7 @@ struct Pulling {
   support::FakeCluster servers{{"A", "B", "D"}};
   support::FakeJetStream jetstream{.streams = {{.consumers = {{.delivered = 5, .ack_floor = 5}}}}};
   support::FakeClock clock;
-  cluster::ConsumerWatch watch;
+  cluster::FlowTracker watch;
   clients::InboxHistory history;
   std::vector<Subscribing> subscribers = {{"worker"}};
   ClientNames stalled;  // subscribers

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/outages.h"
+#include "cluster/outage_meter.h"
+#include "cluster/pull_state.h"
 #include "cluster/raft_groups.h"
+#include "cluster/work_meter.h"
 #include "findings/finding.h"
 
 #include <cstdint>
@@ -14,7 +16,9 @@
 #include <string>
 #include <vector>
 
-// Detects streams and durable consumers that have stalled since a natsctl step (invariant I32).
+// Follows the streams and consumers of a cluster during a run. It reports lost pull requests
+// (pull_state.h), the work that canary analysis compares (work_meter.h), and the streams and durable
+// consumers that have stalled since a natsctl step (invariant I32).
 //
 // A stream is making progress while its last sequence grows, and a consumer while it delivers
 // messages. Applications also pause on their own, so inactivity counts as a stall only if all of
@@ -26,8 +30,8 @@
 //   messages, and messages are pending. In an interest stream, messages retained only by another
 //   replica also count.
 //
-// A stall is reported, and may cause natsctl to move a consumer leader back. It never fails a step,
-// because an application may simply have exited at that moment (invariant I23).
+// A stall is reported, and may cause natsctl to move a consumer leader back. Only canary analysis
+// stops a run, because an application may simply have exited at that moment (invariant I23).
 namespace cluster {
 
 extern const findings::Kind kMessagesSkipped;  // subject: one of consumers_in_doubt()
@@ -63,9 +67,8 @@ struct ConsumerDelays {
   std::string longest_of = {};
 };
 
-// Tracks the progress of streams and durable consumers across snapshots, and reports those that
-// stall during or shortly after a step. Thread-safe.
-class FlowWatch {
+// No I/O. Thread-safe.
+class FlowTracker {
  public:
   // These functions mark the start and end of a step that can disrupt message flow, so that stalls
   // can be attributed to that step.
@@ -75,9 +78,15 @@ class FlowWatch {
   // Takes note of the streams with one replica, which no server reports while theirs is down.
   void remember_streams(const Baseline& before);
 
-  // Processes a snapshot; call it after every poll. Returns a message for each stall that began or
-  // ended.
-  std::vector<std::string> observe(const Snapshot& now, base::Time time);
+  // For a resumed run, which has no samples of what flowed earlier. See WorkMeter::remember().
+  // `stuck` has the paths of the work that has paused the run.
+  void remember_work(const Baseline& before, std::set<std::string> stuck);
+
+  // Processes a snapshot; call it after every poll.
+  void observe(const Snapshot& now, base::Time time);
+
+  // Returns a message for each stall that has begun or ended since the last call.
+  std::vector<std::string> take_news();
 
   // Returns the stalls found by the last observe() call, omitting consumers of leaderless streams.
   std::vector<Stall> stalls() const;
@@ -90,9 +99,26 @@ class FlowWatch {
   // server lacked messages that another replica of the interest stream held.
   std::set<std::string> consumers_in_doubt() const;
 
+  // Returns whether any pull consumer has recently been delivering messages.
+  bool has_active_pulls(base::Time time) const;
+
+  // Returns whether an active pull consumer changed leaders in the last few seconds and has not
+  // received a pull request since.
+  bool is_unsettled(base::Time time) const;
+
+  std::vector<LostPull> lost_pulls() const;
+
+  // Returns the paths of the consumers that are stalled by a lost pull request (PullState::is_stalled()).
+  std::vector<std::string> stalled_consumers() const;
+
+  // Returns the consumers, mirrors and sources whose work has flowed, and that have a leader.
+  std::vector<Work> work() const;
+
  private:
   struct Flow {
-    std::string name;
+    std::optional<PullState> pull = {};  // once a client has asked for messages
+    WorkMeter work = {};
+    std::string name = {};  // empty unless its stalls are reported
     std::uint64_t counter = 0;
     std::string leader = {};          // most recently observed leader
     std::string flowing_leader = {};  // last leader under which the counter advanced
@@ -109,6 +135,7 @@ class FlowWatch {
     bool has_no_requests = false;  // no pending pull requests and no unacked messages
     bool has_exited = false;       // a client disconnected as deliveries ended, e.g. a cron job
     bool is_reported = false;      // by any server, in the latest snapshot
+    bool has_leader = false;       // likewise
     base::nanoseconds longest_break{};  // longest gap after which the client resumed pulling
 
     // Returns whether enough time has passed after `since` for the counter to advance `count` times
@@ -118,20 +145,9 @@ class FlowWatch {
     base::nanoseconds delay() const;  // age of the backlog; zero if within the usual range
   };
 
-  // The latest sample in which a server passed its health check.
-  struct HealthySample {
-    std::string server_id;
-    base::Time taken{};
-    bool is_indispensable = false;  // a group has no quorum without the server
-    bool leads_stream = false;
-    base::nanoseconds unobserved{};  // up to then
-    bool has_been_silent = false;    // since then
-    bool has_been_offline = false;   // likewise
-  };
-
-  void update_unobserved(const Snapshot& now, base::Time time);
-  bool has_missing_stream(const std::string& node) const;
-  void update_outages(const Snapshot& now);
+  void observe_group(const RaftGroupView& group);
+  void observe_unreported(const Snapshot& now, base::Time time);
+  void update_stalls();
   void update(Flow& flow, const RaftGroupView& group) const;
   void note_silence(Flow& flow, base::Time time) const;
   void update_delays(const Snapshot& now);
@@ -141,17 +157,14 @@ class FlowWatch {
   std::string step_;
   std::optional<base::Time> step_ended_;
   std::shared_ptr<const RaftGroups> groups_;
-  std::map<std::string, Flow> flows_;  // by Raft group key
+  std::map<std::string, Flow> flows_;  // by stable_consumer_key()
   std::vector<Stall> stalls_;
   std::set<std::string> in_doubt_;
   ConsumerDelays delays_;
-  std::set<std::string> indispensable_;                // nodes, according to groups_
-  std::set<std::string> leaders_;                      // of streams, likewise
-  std::map<std::string, std::string> hosts_before_;    // of the streams with one replica, by key
-  std::map<std::string, HealthySample> last_healthy_;  // by node
-  Outages outages_;
-  std::optional<base::Time> last_response_;  // from any server
-  base::nanoseconds silence_{};              // since then
+  std::vector<std::string> news_;
+  OutageMeter outages_;
+  std::map<std::string, std::uint64_t> floors_before_;  // of a resumed run, by key
+  std::set<std::string> stuck_before_;                  // likewise, by path
 };
 
 }  // namespace cluster

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_jetstream.h"
@@ -16,7 +16,7 @@ struct Flowing {
   support::FakeCluster servers{{"A", "B", "D"}};
   support::FakeJetStream jetstream{.streams = {{.consumers = {{.delivered = 5, .ack_floor = 5}}}}};
   support::FakeClock clock;
-  cluster::FlowWatch watch;
+  cluster::FlowTracker watch;
   std::function<void(nats::ConsumerDetail&)> adjust = [](auto& one) {
     one.num_waiting = one.num_pending = 1;
   };
@@ -48,8 +48,8 @@ struct Flowing {
             adjust(one);
         }
       });
-      std::ranges::copy(watch.observe(servers.snapshot(clock.now()), clock.now()),
-                        std::back_inserter(news));
+      watch.observe(servers.snapshot(clock.now()), clock.now());
+      std::ranges::copy(watch.take_news(), std::back_inserter(news));
     }
   }
 
@@ -61,7 +61,7 @@ struct Flowing {
 
 }  // namespace
 
-TEST_SUITE("cluster: flow watch") {
+TEST_SUITE("cluster: flow tracker") {
   TEST_CASE_FIXTURE(Flowing, "a restart is an outage only if a stream depends on the server") {
     const auto restart_a = [&] {
       servers.change("A", [](auto& server) { server.healthy = false; });

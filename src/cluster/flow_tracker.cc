@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/flow_watch.h"
+#include "cluster/flow_tracker.h"
 
 #include "base/units.h"
-#include "cluster/diagnosis.h"
 #include "cluster/lost_leader.h"
-#include "cluster/restart_risks.h"
+#include "cluster/ordered_consumers.h"
 
 #include <algorithm>
 #include <utility>
@@ -26,9 +25,6 @@ const findings::Kind kMessagesSkipped(
 namespace {
 
 constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end of a step
-constexpr auto kMaxShortOutage = std::chrono::seconds(5);
-// The samples without a leader span less than the outage, by up to an interval at each end.
-constexpr auto kMaxShortElection = kMaxShortOutage - std::chrono::seconds(2);
 constexpr int kMinAdvances = 4;
 constexpr int kMinMissedAdvances = 10;
 
@@ -64,25 +60,6 @@ bool has_client_exited(const Snapshot& now, base::WallTime time) {
   });
 }
 
-// Returns the nodes without which a stream or durable consumer is offline.
-std::set<std::string> find_indispensable_nodes(const RaftGroups& groups) {
-  std::set<std::string> nodes;
-  for (const auto& [key, group] : groups) {
-    if (group.is_ephemeral() || restart_risk(group) == nullptr) continue;
-    for (const auto& replica : group.replicas)
-      nodes.insert(replica.node);
-  }
-  return nodes;
-}
-
-std::set<std::string> find_stream_leaders(const RaftGroups& groups) {
-  std::set<std::string> nodes;
-  for (const auto& [key, group] : groups) {
-    if (group.consumer.empty() && group.leader() != nullptr) nodes.insert(group.leader()->node);
-  }
-  return nodes;
-}
-
 struct Evidence {
   Stall::Cause cause;
   std::string clause;
@@ -91,10 +68,8 @@ struct Evidence {
 // Returns why an idle consumer should be delivering, or nullopt if it is legitimately idle.
 std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consumer,
                                                bool may_skip_messages) {
-  const auto limit = consumer.config.max_ack_pending;
-  if (consumer.paused || (limit > 0 && std::cmp_greater_equal(consumer.num_ack_pending, limit)))
-    return std::nullopt;
-  const bool is_awaited = consumer.num_waiting > 0 || consumer.push_bound;
+  if (consumer.paused || is_at_ack_limit(consumer)) return std::nullopt;
+  const bool is_awaited = has_request(consumer);
   if (is_awaited && (consumer.num_pending > 0 || may_skip_messages))
     return Evidence{Stall::Cause::no_deliveries, ", although clients are waiting"};
   if (consumer.num_pending > 0 && consumer.num_ack_pending == 0)
@@ -104,17 +79,17 @@ std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consu
 
 }  // namespace
 
-bool FlowWatch::Flow::has_missed(int count, base::Time since) const {
+bool FlowTracker::Flow::has_missed(int count, base::Time since) const {
   return advances > 1 && (seen - since) * (advances - 1) >= (last_advance - first_advance) * count;
 }
 
-bool FlowWatch::Flow::is_steady() const {
+bool FlowTracker::Flow::is_steady() const {
   return advances >= kMinAdvances && has_missed(kMinMissedAdvances, last_advance);
 }
 
 // Returns the duration of an unusual backlog. A delay is informational, so it needs less evidence
 // than a stall.
-base::nanoseconds FlowWatch::Flow::delay() const {
+base::nanoseconds FlowTracker::Flow::delay() const {
   constexpr auto kMinDelay = std::chrono::seconds(3);
   constexpr int kMinSamples = 3;
   const bool is_unusual = backlog_since && seen - *backlog_since >= kMinDelay &&
@@ -122,7 +97,7 @@ base::nanoseconds FlowWatch::Flow::delay() const {
   return is_unusual ? seen - *backlog_since : base::nanoseconds();
 }
 
-void FlowWatch::update_delays(const Snapshot& now) {
+void FlowTracker::update_delays(const Snapshot& now) {
   delays_.stalled.clear();
   for (auto& [key, flow] : flows_) {
     const auto delay = flow.delay();
@@ -137,7 +112,7 @@ void FlowWatch::update_delays(const Snapshot& now) {
   }
 }
 
-ConsumerDelays FlowWatch::consumer_delays() const {
+ConsumerDelays FlowTracker::consumer_delays() const {
   const std::lock_guard lock(mutex_);
   auto delays = delays_;
   // Add consumers that may be skipping messages, because their leaders report no backlog.
@@ -147,108 +122,43 @@ ConsumerDelays FlowWatch::consumer_delays() const {
   return delays;
 }
 
-// A single server is silent while it restarts, which is an outage.
-void FlowWatch::update_unobserved(const Snapshot& now, base::Time time) {
-  auto newest = last_response_;
-  for (const auto& [node, sample] : now.nodes) {
-    if ((sample.varz || sample.is_port_closed()) && last_healthy_.contains(node))
-      newest = std::max(newest.value_or(sample.taken), sample.taken);
-  }
-  if (!newest) return;
-  if (last_healthy_.size() < 2) newest = time;  // a gap then means that natsctl was suspended
-  for (const auto& [node, last] : last_healthy_) {
-    if ((last.is_indispensable || last.leads_stream) && now.find(node) != nullptr &&
-        now.find(node)->contact == Contact::no_access &&
-        diagnose(now, node).health == Health::unobserved)
-      newest = last_response_.value_or(*newest);
-  }
-  const auto if_long = [](base::nanoseconds gap) {
-    return gap > kMaxShortOutage ? gap : base::nanoseconds();
-  };
-  outages_.unobserved += if_long(*newest - last_response_.value_or(*newest));
-  silence_ = if_long(time - *newest);
-  last_response_ = newest;
-}
-
-bool FlowWatch::has_missing_stream(const std::string& node) const {
-  return std::ranges::any_of(hosts_before_, [&](const auto& stream) {
-    return stream.second == node && !groups_->contains(stream.first);
-  });
-}
-
-void FlowWatch::update_outages(const Snapshot& now) {
-  outages_.is_ongoing = false;
-  for (const auto& [node, sample] : now.nodes) {
-    const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
-    const bool is_down = !is_healthy && is_offline(now, diagnose(now, node));
-    // The server may have got its stream only after its last healthy sample.
-    if (is_down && (indispensable_.contains(node) || has_missing_stream(node))) {
-      const auto [at, is_first] = last_healthy_.try_emplace(
-          node, HealthySample{{}, sample.taken, true, false, outages_.unobserved});
-      at->second.is_indispensable = true;
-      outages_.began_earlier |= is_first;
-    }
-    if (const auto at = last_healthy_.find(node); at != last_healthy_.end()) {
-      auto& last = at->second;
-      const auto gap =
-          sample.taken - last.taken - (outages_.unobserved + silence_ - last.unobserved);
-      last.has_been_silent |= !sample.varz;
-      last.has_been_offline |= is_down || (sample.varz && last.server_id != sample.varz->server_id);
-      if (last.is_indispensable && last.has_been_offline) {
-        outages_.is_ongoing |= is_down;
-        if (is_down || is_healthy)
-          outages_.longest = std::max<base::nanoseconds>(outages_.longest, gap);
-      } else if ((last.is_indispensable || last.leads_stream) && last.has_been_silent &&
-                 is_healthy && last.server_id == sample.varz->server_id &&
-                 gap > std::max<base::nanoseconds>(kMaxShortOutage, outages_.longest_silence)) {
-        outages_.longest_silence = gap;
-        outages_.silent_server = node;
-      }
-    }
-    if (is_healthy)
-      last_healthy_[node] = {sample.varz->server_id,
-                             sample.taken,
-                             indispensable_.contains(node),
-                             leaders_.contains(node),
-                             outages_.unobserved};
-  }
-}
-
-void FlowWatch::remember_streams(const Baseline& before) {
+void FlowTracker::remember_streams(const Baseline& before) {
   const std::lock_guard lock(mutex_);
-  for (const auto& [node, baseline] : before) {
-    if (!baseline.jetstream) continue;
-    for (const auto& [key, stream] : baseline.jetstream->streams) {
-      if (stream.storage != Storage::replicated) hosts_before_[key] = stream.leader;
-    }
-  }
+  outages_.remember_streams(before);
 }
 
-Outages FlowWatch::outages() const {
+void FlowTracker::remember_work(const Baseline& before, std::set<std::string> stuck) {
   const std::lock_guard lock(mutex_);
-  auto outages = outages_;
-  outages.unobserved += silence_;
-  return outages;
+  stuck_before_ = std::move(stuck);
+  const auto first = before.find(kWholeCluster);
+  if (first == before.end() || !first->second.jetstream) return;
+  for (const auto& [key, consumer] : first->second.jetstream->consumers)
+    floors_before_[key] = consumer.ack_floor;
 }
 
-void FlowWatch::begin_step(const std::string& id) {
+Outages FlowTracker::outages() const {
+  const std::lock_guard lock(mutex_);
+  return outages_.outages();
+}
+
+void FlowTracker::begin_step(const std::string& id) {
   const std::lock_guard lock(mutex_);
   step_ = id;
   step_ended_.reset();
 }
 
-void FlowWatch::end_step(base::Time time) {
+void FlowTracker::end_step(base::Time time) {
   const std::lock_guard lock(mutex_);
   step_ended_ = time;
 }
 
-void FlowWatch::note_silence(Flow& flow, base::Time time) const {
+void FlowTracker::note_silence(Flow& flow, base::Time time) const {
   flow.seen = time;
   if (flow.step) return;
   flow.step = step_ended_ && time - *step_ended_ > kMaxDelayOfEffect ? "" : step_;
 }
 
-void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
+void FlowTracker::update(Flow& flow, const RaftGroupView& group) const {
   const auto* leader = group.leader();
   const auto time = (leader ? *leader : group.replicas.front()).sample->requested;
   if (time <= flow.seen || (!leader && !has_lost_leader(group))) return;
@@ -269,8 +179,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   if (has_advanced && flow.has_no_requests)
     flow.longest_break = std::max(flow.longest_break, flow.delay());
   const auto* consumer = leader->consumer;
-  flow.has_no_requests = consumer && consumer->num_waiting == 0 && !consumer->push_bound &&
-                         consumer->num_ack_pending == 0;
+  flow.has_no_requests = consumer && !has_request(*consumer) && consumer->num_ack_pending == 0;
   const bool has_backlog = !has_advanced && leader->consumer && leader->consumer->num_pending > 0 &&
                            !leader->consumer->paused;
   flow.backlog_since =
@@ -284,7 +193,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   flow.has_exited = false;
 }
 
-std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGroups& groups) const {
+std::optional<Stall> FlowTracker::find_stall(const std::string& key, const RaftGroups& groups) const {
   const auto& flow = flows_.at(key);
   const auto silence = flow.seen - flow.last_advance;
   if (flow.has_exited || silence < kMinStall || flow.step.value_or("").empty()) return std::nullopt;
@@ -319,78 +228,154 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
                .may_skip_messages = may_skip};
 }
 
-std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {
-  const std::lock_guard lock(mutex_);
-  const auto groups = shared_raft_groups(now);
-  if (std::exchange(groups_, groups) != groups) {
-    indispensable_ = find_indispensable_nodes(*groups);
-    leaders_ = find_stream_leaders(*groups);
-    for (auto& [key, flow] : flows_)
-      flow.is_reported = false;
-    for (const auto& [key, group] : *groups) {
-      if (!is_watched(group)) continue;
-      auto at = flows_.find(key);
-      if (at == flows_.end()) at = flows_.emplace(key, Flow{.name = group.name()}).first;
-      at->second.is_reported = true;
-      auto& flow = at->second;
-      update(flow, group);
-      const auto leaderless = flow.seen - flow.first_leaderless.value_or(flow.seen);
-      if (!group.consumer.empty() ||
-          leaderless <= std::max<base::nanoseconds>(kMaxShortElection, outages_.longest_leaderless))
-        continue;
-      outages_.longest_leaderless = leaderless;
-      outages_.leaderless_stream = group.path();
-    }
-  }
+void FlowTracker::observe_group(const RaftGroupView& group) {
+  const auto* leader = group.leader();
+  const bool is_asked = leader && leader->consumer && has_request(*leader->consumer) &&
+                        !nats::is_internal(*leader->stream);
+  const auto key = stable_consumer_key(group);
+  if (!is_asked && !is_watched(group) && !has_work(group) && !flows_.contains(key)) return;
+  auto& flow = flows_[key];
+  // Ignore an old ordered consumer that the client has replaced but not deleted.
+  if (flow.pull && is_replaced_by(group, flow.pull->name())) return;
+  flow.is_reported = true;
+  flow.has_leader |= leader != nullptr;
 
-  // A group that no server reports is offline along with its only server, unmonitored, or deleted.
-  for (auto at = flows_.begin(); at != flows_.end();) {
-    const auto* server = at->second.is_reported ? nullptr : now.find(at->second.leader);
+  if (is_asked && !flow.pull) flow.pull.emplace();
+  if (leader && flow.pull) flow.pull->update(group);
+  if (leader && has_work(group)) {
+    flow.work.update(group, *groups_);
+    if (stuck_before_.contains(group.path())) flow.work.assume_active();
+    if (const auto floor = floors_before_.find(key); floor != floors_before_.end())
+      flow.work.remember(*leader, floor->second);
+  }
+  if (!is_watched(group)) return;
+
+  if (flow.name.empty()) flow.name = group.name();
+  update(flow, group);
+  if (group.consumer.empty())
+    outages_.note_leaderless(group, flow.seen - flow.first_leaderless.value_or(flow.seen));
+}
+
+// A group that no server reports is offline along with its only server, unmonitored, or deleted.
+void FlowTracker::observe_unreported(const Snapshot& now, base::Time time) {
+  for (auto& [key, flow] : flows_) {
+    const auto* server = flow.is_reported ? nullptr : now.find(flow.leader);
     if (server && server->is_port_closed()) {
-      at->second.leaderless_since = at->second.leaderless_since.value_or(at->second.seen);
-      note_silence(at->second, time);
+      flow.leaderless_since = flow.leaderless_since.value_or(flow.seen);
+      note_silence(flow, time);
     }
-    const bool is_deleted = server && server->jetstream && server->healthz && server->healthz->ok();
-    if (is_deleted) hosts_before_.erase(at->first);
-    at = is_deleted ? flows_.erase(at) : std::next(at);
+    if (server && server->jetstream && server->healthz && server->healthz->ok()) {
+      outages_.forget_stream(key);
+      flow = {.pull = std::move(flow.pull)};
+    }
   }
-  update_delays(now);
-  update_unobserved(now, time);
-  update_outages(now);
+  std::erase_if(flows_, [](const auto& entry) {
+    const auto& flow = entry.second;
+    return !flow.is_reported && flow.name.empty() && !flow.pull;
+  });
+}
 
+void FlowTracker::observe(const Snapshot& now, base::Time time) {
+  const std::lock_guard lock(mutex_);
+  if (const auto groups = shared_raft_groups(now); std::exchange(groups_, groups) != groups) {
+    for (auto& [key, flow] : flows_)
+      flow.is_reported = flow.has_leader = false;
+    for (const auto& [key, group] : *groups)
+      observe_group(group);
+    for (auto& [key, flow] : flows_) {
+      if (flow.pull && !flow.has_leader && !flow.pull->note_absence(time)) flow.pull.reset();
+    }
+  }
+  observe_unreported(now, time);
+  update_delays(now);
+  outages_.observe(now, time);
+  update_stalls();
+}
+
+void FlowTracker::update_stalls() {
   std::set<std::string> known;
   for (const auto& stall : std::exchange(stalls_, {})) {
     if (stall.cause != Stall::Cause::no_messages) known.insert(stall.key);
   }
 
-  std::vector<std::string> news;
   std::set<std::string> leaderless;  // a stream precedes its consumers
   for (const auto& [key, flow] : flows_) {
     if (flow.advances == 0 || leaderless.contains(key.substr(0, key.rfind('/')))) continue;
-    if (auto stall = find_stall(key, *groups)) {
+    if (auto stall = find_stall(key, *groups_)) {
       // Do not blame a step if clients stop publishing or pulling, which is normal for cron jobs.
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
-        news.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
+        news_.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
                                           ? ""
                                           : "; the stall began with step " + stall->step));
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
       if (stall->cause == Stall::Cause::no_leader) leaderless.insert(key);
       stalls_.push_back(*std::move(stall));
     } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
-      news.push_back(flow.name + " is no longer stalled");
+      news_.push_back(flow.name + " is no longer stalled");
     }
   }
-  return news;
 }
 
-std::set<std::string> FlowWatch::consumers_in_doubt() const {
+std::vector<std::string> FlowTracker::take_news() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(news_, {});
+}
+
+std::set<std::string> FlowTracker::consumers_in_doubt() const {
   const std::lock_guard lock(mutex_);
   return in_doubt_;
 }
 
-std::vector<Stall> FlowWatch::stalls() const {
+std::vector<Stall> FlowTracker::stalls() const {
   const std::lock_guard lock(mutex_);
   return stalls_;
+}
+
+bool FlowTracker::has_active_pulls(base::Time time) const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(
+      flows_, [&](const auto& one) { return one.second.pull && one.second.pull->is_pulling(time); });
+}
+
+bool FlowTracker::is_unsettled(base::Time time) const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(
+      flows_, [&](const auto& one) { return one.second.pull && one.second.pull->is_unsettled(time); });
+}
+
+std::vector<LostPull> FlowTracker::lost_pulls() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<LostPull> all;
+  for (const auto& [key, flow] : flows_) {
+    auto lost = flow.pull ? flow.pull->lost_pull() : std::nullopt;
+    if (!lost) continue;
+    for (const auto& [other_key, other] : flows_) {
+      if (other.pull && other.pull->has_stopped_with(*flow.pull))
+        lost->idle_consumers.push_back(other.pull->deliveries());
+    }
+    all.push_back(*std::move(lost));
+  }
+  return all;
+}
+
+std::vector<std::string> FlowTracker::stalled_consumers() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> stalled;
+  for (const auto& [key, flow] : flows_) {
+    if (flow.pull && flow.pull->is_stalled()) stalled.push_back(flow.pull->path());
+  }
+  return stalled;
+}
+
+std::vector<Work> FlowTracker::work() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<Work> all;
+  for (const auto& [key, flow] : flows_) {
+    if (!flow.has_leader || !flow.work.work().progress.is_active()) continue;
+    all.push_back(flow.work.work());
+    all.back().has_exited = flow.has_exited;
+  }
+  return all;
 }
 
 }  // namespace cluster
