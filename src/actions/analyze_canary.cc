@@ -5,21 +5,19 @@
 //
 // A playbook runs this step twice per node. Before the restart, it observes the clients and leaders
 // that have just moved away. After the restart, it makes the server the leader of a few active
-// streams. Just before the last restart, all traffic is on canaries while one old server is still
+// streams and consumers. Just before the last restart, all traffic is on canaries while one old server is still
 // available for comparison. Before an approval or a soak, the server also gets clients.
+// The last of these steps before each change, and before the end, also looks for stuck work.
 #include "actions/action_factories.h"
+#include "actions/canary/stuck_work.h"
 #include "actions/clients/canary_clients.h"
 #include "actions/clients/client_drain.h"
 #include "actions/clients/reconnects.h"
-#include "actions/jetstream/meta_leader.h"
 #include "actions/jetstream/replicas.h"
 #include "base/log.h"
 #include "base/redact.h"
 #include "canary/observer.h"
 #include "cluster/client_library.h"
-#include "cluster/restart_risks.h"
-#include "cluster/snapshot_summary.h"
-#include "playbook/drain_policy.h"
 #include "playbook/operation_type.h"
 
 #include <algorithm>
@@ -49,6 +47,10 @@ constexpr base::nanoseconds kMaxWaitWithoutOldServer = std::chrono::seconds(30);
 // A leaf node tries one server every second or two.
 constexpr base::nanoseconds kMaxLeafReconnect = std::chrono::seconds(15);
 constexpr std::size_t kMaxEarlyMoves = 5;  // more would overload the first canary
+// Work that has moved this recently counts. Clients have just been moved before a restart, whereas the
+// last server has been back for the hold of its health gate.
+constexpr base::nanoseconds kRecentMove = std::chrono::milliseconds(250);
+constexpr base::nanoseconds kRecentMoveAfterRestart = std::chrono::seconds(2);
 constexpr int kMaxTestedApplications = 20;
 constexpr std::size_t kMaxTestedLeafs = 20;
 
@@ -62,7 +64,7 @@ class CanaryStep {
     if (!analysis_.has_canary()) return {};
     const auto old_servers = analysis_.servers_on(Side::old_server);
     const bool is_before_last_restart = old_servers == std::set{context_.step.node};
-    if (restarts_servers()) TRY(lead_streams(is_before_last_restart));
+    if (restarts_servers()) TRY(lead_on_canaries(is_before_last_restart));
     if (is_before_last_restart) {
       TRY(reconnect_leaf_nodes());
       TRY(reconnect_applications());
@@ -72,7 +74,8 @@ class CanaryStep {
         restarts_servers() ? is_before_last_restart : old_servers.size() == 1;
     TRY(wait_for_traffic(is_last_chance));
     TRY(investigate(is_last_chance));
-    return conclude();
+    TRY(conclude());
+    return conclude_work(is_last_chance);
   }
 
  private:
@@ -80,71 +83,45 @@ class CanaryStep {
     return playbook::has_effect(*context_.steps, playbook::Effect::restarts_server);
   }
 
-  void update() {
-    if (analysis_.has_canary()) {
-      const bool needs_jetstream = !analysis_.untested_streams().empty() ||
-                                   !analysis_.quiet_streams().empty() ||
-                                   !analysis_.suspicions().empty();
-      // Cap the /jsz age, or a very large cluster would yield too few samples for a comparison.
-      const auto max_age = std::min(
-          cluster::Freshness::paced(context_.poller.cached()).max_jetstream_age, kMaxLastWait);
-      context_.poller.refresh(needs_jetstream ? cluster::Freshness{max_age}
-                                              : cluster::Freshness::health());
-    }
-    const bool keeps_release =
-        playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
-    observer_.update(context_.before, keeps_release ? "" : context_.plan.release.version);
-    observer_.count_arrivals();
-    if (context_.clock.now() < next_listing_) return;
-    if (const auto all = list_connections(context_.poller, cluster::Poller::Subjects::omit))
-      analysis_.add_connections(*all);
-    next_listing_ = context_.clock.now() + playbook::min_listing_interval(
-                                               cluster::total_clients(context_.poller.cached()));
-  }
+  void update() { traffic_.update(); }
 
   Result<void> wait_while(const std::string& progress,
                           base::nanoseconds timeout,
                           const std::function<bool()>& condition) {
-    if (timeout <= base::nanoseconds() || !condition()) return {};
-    TRY(context_.wait_until({progress, timeout, std::chrono::milliseconds(250)}, [&] {
-      update();
-      return !condition();
-    }));
-    return {};
+    return traffic_.wait_while({progress, timeout}, condition);
   }
 
-  // Some upgrade paths require a work queue's leader to be upgraded; see lead_work_queues.cc.
-  bool is_movable(const cluster::RaftGroupView& group, const cluster::Snapshot& now) const {
-    return group.leader() && !cluster::needs_upgraded_leader(context_.plan, group, now);
+  // Adds the moves to canaries that are due for the groups in `keys`.
+  void add_moves(cluster::LeaderMoves& moves,
+                 const std::vector<std::string>& keys,
+                 const cluster::RaftGroups& groups,
+                 bool is_last_chance) const {
+    const auto now = context_.poller.cached();
+    const auto limit = moves.size() + kMaxEarlyMoves;
+    for (const auto& key : keys) {
+      const auto at = groups.find(key);
+      if (at == groups.end() || !is_movable(context_.plan, at->second, now)) continue;
+      const auto& group = at->second;
+      const bool can_choose = cluster::supports_placement(now, group.leader()->node);
+      const auto canary = traffic_.find_replica(group, Side::canary);
+      // Skip leaders that the step-down action has just moved; the sample may not show that yet.
+      const bool is_due =
+          is_last_chance
+              ? !can_choose && (group.consumer.empty() || !cluster::is_in_use(group))
+              : can_choose && analysis_.is_canary(context_.step.node) && moves.size() < limit;
+      if (is_due && !canary.empty()) moves[key] = can_choose ? canary : "";
+    }
   }
 
-  // Returns a canary (or an old server, if not `on_canary`) that hosts a replica; empty if none
-  // does.
-  std::string find_replica(const cluster::RaftGroupView& group, bool on_canary) const {
-    const auto at = std::ranges::find_if(group.replicas, [&](const auto& replica) {
-      return analysis_.is_canary(replica.node) == on_canary;
-    });
-    return at == group.replicas.end() ? "" : at->node;
-  }
-
-  // Moves the leaders of untested streams to canaries. A canary does not restart again, so each
+  // Moves the leaders of untested streams and consumers to canaries. A canary does not restart again, so each
   // move saves a later one. Before 2.11, a request cannot name the next leader, so a canary is
   // certain to win only when the last old server steps down.
-  Result<void> lead_streams(bool is_last_chance) {
+  Result<void> lead_on_canaries(bool is_last_chance) {
     const auto now = context_.poller.cached();
     const auto groups = cluster::raft_groups(now);
     cluster::LeaderMoves moves;
-    for (const auto& key : analysis_.untested_streams()) {
-      const auto group = groups.find(key);
-      if (group == groups.end() || !is_movable(group->second, now)) continue;
-      const bool can_choose = cluster::supports_placement(now, group->second.leader()->node);
-      const auto canary = find_replica(group->second, true);
-      // Skip leaders that the step-down action has just moved; the sample may not show that yet.
-      const bool is_due = is_last_chance ? !can_choose
-                                         : can_choose && analysis_.is_canary(context_.step.node) &&
-                                               moves.size() < kMaxEarlyMoves;
-      if (is_due && !canary.empty()) moves[key] = can_choose ? canary : "";
-    }
+    add_moves(moves, analysis_.untested_streams(), groups, is_last_chance);
+    add_moves(moves, analysis_.work().untested(), groups, is_last_chance);
 
     const auto requested = request_step_downs(context_, groups, moves);
     if (!requested || *requested == 0) return base::check_canceled();
@@ -209,7 +186,7 @@ class CanaryStep {
     static_cast<void>(BatchMover(context_).move(
         node.name, clients::choose_batch(candidates, *all, kMaxTestedApplications), *all));
     observer_.time_waited += context_.clock.now() - started;
-    next_listing_ = base::Time::min();
+    observer_.next_listing = base::Time::min();
     update();
     return base::check_canceled();
   }
@@ -226,7 +203,7 @@ class CanaryStep {
     const auto groups = cluster::shared_raft_groups(context_.poller.cached());
     return restarts_servers() &&
            std::ranges::any_of(analysis_.untested_streams(), [&](const auto& key) {
-             return groups->contains(key) && !find_replica(groups->at(key), true).empty();
+             return groups->contains(key) && !traffic_.find_replica(groups->at(key), Side::canary).empty();
            });
   }
 
@@ -296,34 +273,18 @@ class CanaryStep {
   // Moves the leaders that handle the suspected traffic to `side`, if they have a replica there.
   Result<void> move_traffic(const std::vector<Suspicion>& suspicions, Side side) {
     if (suspicions.empty()) return {};
-    const auto attempt = [&]() -> Result<Failures> {
-      const auto now = context_.poller.fetch();
-      const bool to_canary = side == Side::canary;
-      cluster::LeaderMoves moves;
-      for (const auto& [key, group] : cluster::raft_groups(now)) {
-        const bool is_affected =
-            std::ranges::any_of(suspicions, [&group = group](const Suspicion& one) {
-              return one.stream == cluster::path_of(group.stream_key()) &&
-                     (group.consumer.empty() || one.involves_consumers);
-            });
-        const auto next = is_affected ? find_replica(group, to_canary) : "";
-        if (!next.empty() && is_movable(group, now) &&
-            analysis_.is_canary(group.leader()->node) != to_canary)
-          moves[key] = next;
-      }
-      auto failures = transfer_leaders(context_, moves, std::chrono::seconds(10));
-      if (std::ranges::any_of(suspicions, &Suspicion::involves_meta_leader))
-        TRY(move_meta_leader_to(context_, analysis_.servers_on(side)));
-      return failures;
-    };
-
-    // Send notes about elections to the log, so that they do not obscure the result.
-    const auto add_note = std::exchange(
-        context_.add_note, [](const std::string& note) { base::log::info("canary: {}", note); });
-    auto moved =
-        run_best_effort(context_, {.failure = "could not move leaders", .attempt = attempt});
-    context_.add_note = add_note;
-    return moved;
+    GroupKeys keys;
+    const auto groups = cluster::shared_raft_groups(context_.poller.cached());
+    for (const auto& [key, group] : *groups) {
+      const auto is_affected = [&](const Suspicion& one) {
+        return one.stream == cluster::path_of(group.stream_key()) &&
+               (group.consumer.empty() || one.involves_consumers);
+      };
+      if (std::ranges::any_of(suspicions, is_affected)) keys.insert(key);
+    }
+    TRY(traffic_.move_leaders(
+        keys, side, std::ranges::any_of(suspicions, &Suspicion::involves_meta_leader)));
+    return {};
   }
 
   // Moves the suspected traffic between canaries and old servers until every suspicion is resolved.
@@ -371,6 +332,12 @@ class CanaryStep {
     return {};
   }
 
+  void record(const findings::Findings& found) {
+    for (const auto& finding : found)
+      base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
+    context_.run.record_findings(found);
+  }
+
   // Records the findings, and fails if they block the run. If no old server remains, stopping would
   // protect nothing, so the run continues and reports the findings in its result.
   StepResult conclude() {
@@ -388,9 +355,7 @@ class CanaryStep {
       latest = std::max(latest, suspicion.last_error);
     }
 
-    for (const auto& finding : found)
-      base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
-    context_.run.record_findings(found);
+    record(found);
     if (analysis_.servers_on(Side::old_server).empty()) return {};
 
     // If the run continues, test the traffic on canaries again. Otherwise, move it to old servers.
@@ -405,11 +370,42 @@ class CanaryStep {
     return Failure(refusal.error(), is_confirmed ? Evidence::regression : Evidence::inconclusive);
   }
 
+  // Returns the next step that analyzes the canaries or changes a server, or nullptr.
+  const playbook::Step* find_next_step() const {
+    const auto& steps = context_.steps->list;
+    auto at = std::ranges::find(steps, context_.step.id, &playbook::Step::id);
+    if (at == steps.end()) return nullptr;
+    at = std::find_if(std::next(at), steps.end(), [](const auto& step) {
+      return step.action == playbook::kAnalyzeCanary || step.type().restarts_member() ||
+             step.type().effect == playbook::Effect::reloads_config;
+    });
+    return at == steps.end() ? nullptr : &*at;
+  }
+
+  // Like conclude(), for stuck work. If another analysis precedes the next change, the leaders that have
+  // just moved get the time until then, so that a healthy run does not wait for them.
+  StepResult conclude_work(bool is_last_chance) {
+    const auto* next = find_next_step();
+    if (next && next->action == playbook::kAnalyzeCanary && !context_.is_on_trial) return {};
+    const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
+    const bool follows_restart = restarts_servers() && !has_old_server;
+    const auto found = TRY(check_work(
+        context_,
+        {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
+         .is_last_chance = is_last_chance || next == nullptr,
+         .can_compare = has_old_server}));
+    record(found);
+    const auto refusal = findings::refusal(found, context_.plan.policy.accept);
+    if (refusal || !has_old_server) return {};
+    return Failure(refusal.error(), Evidence::inconclusive);
+  }
+
   Context& context_;
   canary::Observer& observer_;
   canary::Analysis& analysis_;
   std::vector<Suspicion> investigated_;
-  base::Time next_listing_ = base::Time::min();  // of all connections
+  CanaryTraffic traffic_{context_};
+  const base::Time started_ = context_.clock.now();
 };
 
 }  // namespace

@@ -180,10 +180,12 @@ void Analysis::observe(const cluster::Snapshot& now,
     if (release.empty() ? varz.config_load_time != baseline.config_loaded
                         : varz.version == release) {
       changed_at_.try_emplace(node, release.empty() ? varz.config_load_time : varz.start);
+      change_times_.try_emplace(node, sample->taken - (varz.now - changed_at_.at(node)));
       old_servers_.erase(node);
     } else {
       old_servers_.insert(node);
       changed_at_.erase(node);
+      change_times_.erase(node);
     }
 
     time_ = varz.now;
@@ -194,6 +196,7 @@ void Analysis::observe(const cluster::Snapshot& now,
     }
   }
 
+  work_.set_canaries(change_times_);
   groups_ = cluster::shared_raft_groups(now);
   count_calls(now);
   observe_auth_results(now, before);
@@ -320,7 +323,8 @@ std::string Analysis::application_name(const nats::ConnInfo& client) const {
   return fleets_.generalize(cluster::application_name(client));
 }
 
-void Analysis::add_connections(const clients::Connections& all) {
+void Analysis::add_connections(const clients::Connections& all, base::Time time) {
+  work_.add_connections(all, time);
   fleets_.detect(clients::without_nodes(all));
   for (const auto& [node, client] : all) {
     if (!clients::is_application(client)) continue;
@@ -338,6 +342,13 @@ void Analysis::add_connections(const clients::Connections& all) {
   }
   std::erase_if(untested_clients_,
                 [&](const auto& name) { return tested_clients_.contains(name); });
+}
+
+void Analysis::add_leaf_messages(const std::string& node,
+                                 const nats::LeafInfo& leaf,
+                                 std::int64_t count) {
+  if (leaf_messages_.try_emplace({node, leaf.id, leaf.name}, count).first->second < count)
+    working_leafs_.insert(kind_of(leaf));
 }
 
 // ---- Streams
@@ -544,10 +555,24 @@ findings::Findings Analysis::new_errors() const {
   return errors;
 }
 
+std::set<std::string> Analysis::passed_applications() const {
+  auto passed = working_leafs_;
+  for (const auto& application : work_.passed_applications())
+    passed.insert(fleets_.generalize(application));
+  for (const auto& [kind, requests] : requests_) {
+    // A client asks for its consumer whenever it reconnects or misses heartbeats.
+    if (verdict_of(kind, requests) == Verdict::passed && kind.operation != "CONSUMER.INFO")
+      passed.insert(fleets_.generalize(kind.application));
+  }
+  return passed;
+}
+
 std::string Analysis::describe_coverage(std::vector<std::string> unobserved) const {
   std::vector<std::string> uncovered;
-  std::ranges::set_difference(applications_, tested_clients_, std::back_inserter(uncovered));
-  const auto passed_applications = applications_.size() - uncovered.size();
+  std::ranges::set_difference(applications_, passed_applications(), std::back_inserter(uncovered));
+  const auto applications = applications_.size() - uncovered.size();
+  const auto work = work_.coverage();
+  uncovered.insert_range(uncovered.begin(), work.uncovered);
 
   std::size_t passed_streams = 0;
   std::size_t idle_streams = 0;
@@ -574,8 +599,10 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   std::ranges::move(unobserved, std::back_inserter(uncovered));
 
   std::vector<std::string> passed;
-  for (const auto& [count, noun] : {std::pair(passed_applications, "application"),
-                                    {passed_streams, "stream"},
+  for (const auto& [count, noun] : {std::pair(applications, "application"),
+ {passed_streams, "stream"},
+{work.consumers, "consumer"},
+{work.subscriptions, "subscription"},
                                     {passed_requests, "request type"}}) {
     if (count > 0) passed.push_back(base::count_of(count, noun));
   }

@@ -3,6 +3,7 @@
 
 #include "canary/api_call.h"
 #include "canary/comparison.h"
+#include "canary/work_analysis.h"
 #include "clients/applications.h"
 #include "cluster/raft_groups.h"
 #include "findings/finding.h"
@@ -18,7 +19,7 @@
 // Canary analysis (invariant I33) compares how applications behave on the servers that a run has
 // already updated (the canaries) and on the old servers. It needs no version-specific knowledge.
 //
-// Only three things count as failures, and all are explicit:
+// Silent failures are the subject of work_analysis.h. Three things count as explicit failures:
 // - an error response from the JetStream API (api_call.h);
 // - publishes that reach a stream leader while it stores none of them;
 // - a rejected login (locked_out.h).
@@ -76,8 +77,12 @@ class Analysis {
                const std::string& release);
 
   // These add data that was requested after the last observe(). `key` is a stream's group key.
-  void add_connections(const clients::Connections& all);
+  void add_connections(const clients::Connections& all, base::Time time);
   void add_arrivals(const std::string& key, Arrivals arrivals);
+  // `count`: in both directions, over its connection to the canary `node`.
+  void add_leaf_messages(const std::string& node, const nats::LeafInfo& leaf, std::int64_t count);
+
+  bool has_passed(const nats::LeafInfo& leaf) const { return working_leafs_.contains(kind_of(leaf)); }
 
   // Queues a JetStream API call. It counts once observe() has newer data from the server that
   // responded, which shows whether that server had already been updated.
@@ -93,6 +98,8 @@ class Analysis {
   std::set<std::string> servers_on(Side side) const;
 
   std::vector<Suspicion> suspicions() const;
+
+  WorkAnalysis& work() { return work_; }
 
   // Returns whether frequent traffic is about to reach a canary for the first time.
   bool expects_traffic() const;
@@ -165,6 +172,7 @@ class Analysis {
   Verdict verdict_of(const RequestKind& kind, const Requests& requests) const;
   void observe_auth_results(const cluster::Snapshot& now, const cluster::Baseline& before);
   void observe_clients(const cluster::Snapshot& now);
+  std::set<std::string> passed_applications() const;
   void observe_streams(const cluster::Baseline& before);
   void observe_publishes(Stream& stream, const cluster::GroupReplica& leader) const;
 
@@ -184,7 +192,12 @@ class Analysis {
   std::set<std::string> applications_;  // and kinds of leaf nodes, if ever seen connected
   std::set<std::string> tested_clients_;
   std::set<std::string> untested_clients_;
+  // The first message count of each leaf node on a canary, by server, connection ID and name.
+  std::map<std::tuple<std::string, std::uint64_t, std::string>, std::int64_t> leaf_messages_;
+  std::set<std::string> working_leafs_;  // kinds that have had messages since
   clients::Fleets fleets_;
+  WorkAnalysis work_;
+  ChangeTimes change_times_;  // changed_at_ by natsctl's clock
 };
 
 // Builds a kAuthRejected finding, which reports that the given clients failed to authenticate on
@@ -192,7 +205,7 @@ class Analysis {
 findings::Finding describe_auth_rejection(const cluster::Sample& node,
                                           const std::vector<std::string>& instances);
 
-// Converts a finding of the other three kinds that lacks proof.
+// Converts a finding of another kind that lacks proof.
 findings::Finding as_inconclusive(const findings::Finding& finding);
 
 }  // namespace canary

@@ -147,6 +147,12 @@ void Observer::update(const cluster::Baseline& before, const std::string& releas
   for (auto& call : calls)
     analysis.add_call(std::move(call));
   analysis.observe(poller_.cached(), before, release);
+  update_work();
+}
+
+void Observer::update_work() {
+  flows_.observe(poller_.cached(), base::current_clock().now());
+  analysis.work().observe(flows_.work());
 }
 
 void Observer::discard_calls() {
@@ -197,6 +203,26 @@ void Observer::count_arrivals() {
   for (std::size_t i = 0; i < streams.size(); ++i) {
     next_count(streams[i]) = now + kCountInterval;
     if (counts[i]) analysis.add_arrivals(streams[i]->key(), *std::move(counts[i]));
+  }
+}
+
+void Observer::count_leaf_messages() {
+  const auto is_untested = [&](const nats::LeafInfo& leaf) {
+    return !leaf.is_spoke.value_or(false) && !analysis.has_passed(leaf);
+  };
+  const auto now = poller_.cached();
+  for (const auto& [node, sample] : now.nodes) {
+    if (!analysis.is_canary(node) || !sample.leafz ||
+        std::ranges::none_of(sample.leafz->leafs, is_untested))
+      continue;
+    const auto leafz = poller_.request(node, cluster::MonitoringEndpoint::leafz, {});
+    if (!leafz) continue;
+    for (const auto& leaf : (*leafz)["leafs"].items())
+      analysis.add_leaf_messages(node,
+                                 {.name = leaf["name"].text(),
+                                  .account = leaf["account"].text(),
+                                  .id = leaf["id"].unsigned_integer()},
+                                 leaf["in_msgs"].integer() + leaf["out_msgs"].integer());
   }
 }
 

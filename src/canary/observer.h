@@ -2,6 +2,7 @@
 #pragma once
 
 #include "canary/analysis.h"
+#include "cluster/flow_tracker.h"
 #include "cluster/io/stream_access.h"
 
 #include <mutex>
@@ -13,7 +14,7 @@ namespace canary {
 class Observer {
  public:
   // The arguments must outlive the observer.
-  Observer(const plan::Plan& plan, const cluster::Poller& poller) : plan_(plan), poller_(poller) {}
+  Observer(const plan::Plan& plan, const cluster::Poller& poller, cluster::FlowTracker& flows) : plan_(plan), poller_(poller), flows_(flows) {}
 
   // Subscribes to the JetStream API advisories of each account that has streams. Idempotent. If
   // there is no temporary node to connect to, uses any server except `busy_node`, because an open
@@ -27,6 +28,9 @@ class Observer {
   // Feeds the analysis with the latest monitoring data and API advisories. See Analysis::observe()
   // for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
+
+  // The part of update() that needs no baseline.
+  void update_work();
 
   // Forgets the API calls so far, which predate the analysis.
   void discard_calls();
@@ -44,12 +48,17 @@ class Observer {
   // for each stream. Call it after update().
   void count_arrivals();
 
+  // Asks the canaries for the message counts of the leaf nodes that have not passed yet.
+  void count_leaf_messages();
+
   // Returns the lines for the summary of a run. Omits errors of the subjects of `risks`, which the run reports itself, and
   // omits the coverage unless the run `is_complete`.
   std::vector<std::string> summarize(const std::vector<std::string>& risks, bool is_complete) const;
 
   Analysis analysis;
   std::map<std::string, base::WallTime> investigated;  // by subject: its last error at that time
+  base::Time listed = base::Time::min();  // when all connections were last listed
+  base::Time next_listing = base::Time::min();
   base::nanoseconds time_waited{};  // total time this run has waited for canary traffic
 
  private:
@@ -63,6 +72,7 @@ class Observer {
 
   const plan::Plan& plan_;
   const cluster::Poller& poller_;
+  cluster::FlowTracker& flows_;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();  // filled by connection threads
   std::optional<std::string> route_;  // the ID of the temporary node, or else the busy node
   std::map<std::string, base::Result<cluster::JetStreamApi>> apis_;  // by domain

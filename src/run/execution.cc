@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
+#include "actions/canary/canary_traffic.h"
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/replicas.h"
 #include "actions/keep_online.h"
@@ -265,9 +266,13 @@ void Execution::observe_canary(const Step& step) {
 
   if (context.canary == nullptr) canary_.discard_calls();
   if (begins && context.canary == nullptr) {
+    std::set<std::string> stuck;
     for (const auto& finding : run.findings) {
       if (canary::is_traffic_failure(finding)) canary_.analysis.assume_worked(finding.subject);
+      if (finding.id == canary::kWorkStuck.id || finding.id == canary::kInconclusive.id)
+        stuck.insert(finding.subject);
     }
+    context.flows->remember_work(run.before, std::move(stuck));
   }
 
   context.canary = is_needed ? &canary_ : nullptr;
@@ -286,7 +291,21 @@ void Execution::observe_canary(const Step& step) {
   canary_.count_rejections(paths_of_scaled_streams(run));
   if (!is_needed && !is_planned_restart && !is_scaled) return canary_.unsubscribe();
   canary_.subscribe(step.node);
-  if (is_needed) canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
+  if (!is_needed) return;
+  canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
+  if (step.action != playbook::kAnalyzeCanary) actions::record_client_traffic(canary_, context.poller);
+}
+
+// A step without a gate only installs the config for a restart, which follows a gate.
+Result<void> Execution::learn_traffic_before(const Step& step, const std::stop_token& stop) {
+  if (step.type().effect != playbook::Effect::reloads_config || step.is_undo() || !step.gate ||
+      std::ranges::count(state().remaining_steps(), playbook::kAnalyzeCanary, &Step::action) == 0 ||
+      std::exchange(has_learned_traffic_, true))
+    return {};
+  auto wait_context = base::wait_context();
+  wait_context.stop = stop;
+  const base::WaitScope scope(std::move(wait_context));
+  return actions::learn_traffic(canary_, context.poller);
 }
 
 std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
@@ -464,6 +483,7 @@ StepResult Execution::execute(const Step& step, const std::stop_token& stop) {
     // Clearing consumer stalls requires the access that the temporary node provides.
     if (step.type().removes_temp_node() || step.action == playbook::kVerify)
       TRY(wait_for_consumers(step, token));
+    TRY(learn_traffic_before(step, token));
 
     if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
       return steps.execute(step, token);

@@ -156,6 +156,7 @@ struct Execution {
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
   void observe_canary(const playbook::Step& step);
+  base::Result<void> learn_traffic_before(const playbook::Step& step, const std::stop_token& stop);
   StepResult check_no_crash(const playbook::Step& step);
   std::string find_outage();
   bool may_move_leaders(const playbook::Step& step) const;
@@ -166,7 +167,7 @@ struct Execution {
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
-  canary::Observer canary_{context.plan, context.poller};
+  canary::Observer canary_{context.plan, context.poller, *context.flows};
   bool has_begun_change_ = false;                              // see platform::Deployment
   const std::thread::id thread_ = std::this_thread::get_id();  // of the runner
   std::mutex watch_mutex_;
@@ -175,6 +176,7 @@ struct Execution {
   std::set<std::pair<std::string, std::string>> undone_stalls_;  // (group key, step ID)
   actions::GroupKeys resumed_copies_;                            // since the last restart
   bool has_restarted_ = false;
+  bool has_learned_traffic_ = false;
   bool watches_resets_ = false;  // not if scaling has just turned out to be impossible
 };
 

@@ -95,7 +95,7 @@ struct Canary : BeforeRollout {
 
   void connect(const std::string& node, const std::string& name, base::nanoseconds age = {}) {
     analysis.add_connections(
-        {{node, {.ip = "ip", .start = time - age, .name = name, .lang = "go"}}});
+        {{node, {.ip = "ip", .start = time - age, .name = name, .lang = "go"}}}, steady_time());
   }
 
   void reject(const std::string& node, const Names& instances) {

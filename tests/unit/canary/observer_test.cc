@@ -40,7 +40,8 @@ TEST_CASE("the observer subscribes once to each account that it can access, and 
   support::eventually("all streams are listed",
                       [&] { return cluster::raft_groups(poller.fetch()).size() == 3; });
 
-  canary::Observer observer(plan, poller);
+  cluster::FlowTracker flows;
+  canary::Observer observer(plan, poller, flows);
   observer.subscribe("");
   CHECK(observer.unobserved_accounts() == std::set<std::string>{"OTHER"});
   support::eventually("the analysis has seen the requests", [&] {
@@ -93,7 +94,8 @@ TEST_CASE("the observer distinguishes rejected publishes from an idle stream on 
 
     cluster::Poller poller(base::current_clock());
     poller.add(plan.nodes[0]);
-    canary::Observer observer(plan, poller);
+    cluster::FlowTracker flows;
+  canary::Observer observer(plan, poller, flows);
     CHECK(observer.summarize({}, true).empty());
     observer.analysis.assume_worked("$G/SILENT");
     observer.analysis.assume_worked("$G/SMALL");
