@@ -96,18 +96,19 @@ Json connz_of(const World& world, const Host& host, const Json& options) {
   nats::Connz connz{.server_id = host.server->id, .now = world.clock.wall()};
   const auto offset = number_option(options, "offset", 0);
   const auto end = offset + number_option(options, "limit", 1024);
-  const auto add = [&](const nats::ConnInfo& listed) {
+  const auto add = [&](const nats::ConnInfo& listed, const std::string& queue = {}) {
     if (const auto index = connz.total++; index < offset || index >= end) return;
     auto& connection = connz.connections.emplace_back(listed);
     for (const auto& subject : connection.subscriptions_list)
       connection.subscriptions_list_detail.push_back(
-          {.subject = subject, .sid = subject, .cid = connection.cid});
+          {.subject = subject, .qgroup = queue, .sid = subject, .cid = connection.cid});
+    describe_work(world, connection);
   };
   if (options.find("state") != nullptr) {
     std::for_each(host.server->closed.rbegin(), host.server->closed.rend(), add);
   } else {
     for (const auto& [cid, client] : host.server->clients) {
-      if (client->connection.kind != "Leafnode") add(client->connection);
+      if (client->connection.kind != "Leafnode") add(client->connection, client->queue);
     }
   }
   connz.num_connections = std::ssize(connz.connections);
@@ -294,7 +295,7 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
       const auto& reader =
           *std::ranges::find(model.consumers, consumer.name, &support::FakeConsumer::name);
       consumer.num_pending = model.last - reader.delivered;
-      consumer.num_waiting = reader.has_pull_request ? 1 : 0;
+      consumer.num_waiting = is_pulling(world, model, reader) ? 1 : 0;
       consumer.config.ack_policy = "explicit";
       describe_peers(world, consumer.cluster->replicas);
     }

@@ -61,7 +61,7 @@ void publish_advisory(World& world, const Client& client, const std::string& req
     handler({{}, {}, advisory.dump()});
 }
 
-// Stores a message, and delivers it to the consumers that ask and have acknowledged the previous one.
+// Stores a message, and delivers it.
 void publish(World& world, support::FakeStream& stream) {
   if (stream.leader.empty()) return;
   const auto& defect = world.hosts.at(stream.leader).server->binary.defect;
@@ -70,10 +70,7 @@ void publish(World& world, support::FakeStream& stream) {
   ++stream.messages;
   ++stream.last;
   stream.last_write = world.clock.wall();
-  for (auto& consumer : stream.consumers) {
-    if (consumer.has_pull_request && consumer.ack_floor == consumer.delivered)
-      consumer.ack_floor = consumer.delivered = stream.last;
-  }
+  deliver(world, stream);
 }
 
 // Returns false for an unknown directive.
@@ -97,6 +94,9 @@ bool change_traffic(World& world,
     stream.has_publisher = false;
   } else if (event == "start-worker" || event == "stop-worker") {
     stream.consumers.at(0).has_pull_request = event == "start-worker";
+    world.work.workers[stream.name].pause = *base::parse_duration(option(words, "pause", "0s"));
+  } else if (event == "break-worker" || event == "fix-worker") {
+    world.work.workers[stream.name].acks = event == "fix-worker";
   } else if (event == "lose-ack") {
     auto& consumer = stream.consumers.at(0);
     --consumer.ack_floor;
@@ -123,6 +123,7 @@ void Scenario::add_client(const Words& words) {
   if (std::ranges::contains(words, "numbered"))
     client.connection.name += std::to_string(world().clients.size());
   if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
+  client.queue = option(words, "queue");
   client.connection.account = option(words, "account");
   client.password = option(words, "password");
   if (std::ranges::contains(words, "busy")) client.connection.out_msgs = 1000;
@@ -134,6 +135,14 @@ void Scenario::add_client(const Words& words) {
   };
   world().connect(client, std::ranges::find_if(world().hosts, is_chosen)->second);
   if (!interrupt_) client.connection.start -= 5min;
+  if (const auto subject = option(words, "pub"); !subject.empty()) {
+    send_regularly(
+        world(),
+        words,
+        "200ms",
+        [&client] { return client.reconnects; },
+        [this, &client, subject] { publish_core(world(), client, subject); });
+  }
   if (const auto request = option(words, "requests"); !request.empty()) {
     send_regularly(
         world(),

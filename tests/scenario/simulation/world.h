@@ -6,6 +6,7 @@
 #include "net/nats_connection.h"
 #include "platform/executor.h"
 #include "tests/scenario/simulation/virtual_clock.h"
+#include "tests/scenario/simulation/work.h"
 #include "tests/support/fake_jetstream.h"
 
 #include <set>
@@ -127,6 +128,7 @@ struct Client {
   std::string only_server;  // empty: it knows all
   std::string password;
   std::vector<std::string> subjects;
+  std::string queue;  // of all its subscriptions
 };
 
 // A time in which clients cannot use a stream, because it has no leader.
@@ -154,6 +156,7 @@ class World {
   std::map<std::string, std::string> accounts;  // by stream, unless that is in the global account
 
   std::vector<Outage> outages;
+  Work work;
 
   // Pods whose route a reload has closed, until one of them restarts or lists the other again.
   std::set<std::pair<std::string, std::string>> closed_routes;
