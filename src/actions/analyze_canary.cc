@@ -203,7 +203,8 @@ class CanaryStep {
     const auto groups = cluster::shared_raft_groups(context_.poller.cached());
     return restarts_servers() &&
            std::ranges::any_of(analysis_.untested_streams(), [&](const auto& key) {
-             return groups->contains(key) && !traffic_.find_replica(groups->at(key), Side::canary).empty();
+             return groups->contains(key) &&
+                    !traffic_.find_replica(groups->at(key), Side::canary).empty();
            });
   }
 
@@ -389,11 +390,11 @@ class CanaryStep {
     if (next && next->action == playbook::kAnalyzeCanary && !context_.is_on_trial) return {};
     const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
     const bool follows_restart = restarts_servers() && !has_old_server;
-    const auto found = TRY(check_work(
-        context_,
-        {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
-         .is_last_chance = is_last_chance || next == nullptr,
-         .can_compare = has_old_server}));
+    const auto found = TRY(
+        check_work(context_,
+                   {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
+                    .is_last_chance = is_last_chance || next == nullptr,
+                    .can_compare = has_old_server}));
     record(found);
     const auto refusal = findings::refusal(found, context_.plan.policy.accept);
     if (refusal || !has_old_server) return {};

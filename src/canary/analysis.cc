@@ -600,9 +600,9 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
 
   std::vector<std::string> passed;
   for (const auto& [count, noun] : {std::pair(applications, "application"),
- {passed_streams, "stream"},
-{work.consumers, "consumer"},
-{work.subscriptions, "subscription"},
+                                    {passed_streams, "stream"},
+                                    {work.consumers, "consumer"},
+                                    {work.subscriptions, "subscription"},
                                     {passed_requests, "request type"}}) {
     if (count > 0) passed.push_back(base::count_of(count, noun));
   }

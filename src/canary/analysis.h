@@ -82,7 +82,9 @@ class Analysis {
   // `count`: in both directions, over its connection to the canary `node`.
   void add_leaf_messages(const std::string& node, const nats::LeafInfo& leaf, std::int64_t count);
 
-  bool has_passed(const nats::LeafInfo& leaf) const { return working_leafs_.contains(kind_of(leaf)); }
+  bool has_passed(const nats::LeafInfo& leaf) const {
+    return working_leafs_.contains(kind_of(leaf));
+  }
 
   // Queues a JetStream API call. It counts once observe() has newer data from the server that
   // responded, which shows whether that server had already been updated.

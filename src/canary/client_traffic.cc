@@ -93,7 +93,8 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
   bool may_consume = false;
   for (const auto& info : client.subscriptions_list_detail) {
     const auto earlier = before.by_subscription.find(info.sid);
-    const auto received = info.msgs - (earlier == before.by_subscription.end() ? 0 : earlier->second);
+    const auto received =
+        info.msgs - (earlier == before.by_subscription.end() ? 0 : earlier->second);
     counts.by_subscription[info.sid] = info.msgs;
     const bool is_push = listing.deliver_subjects.contains(info.subject);
     const bool is_of_consumer = is_push || (is_inbox(info) && !info.subject.ends_with('*'));
@@ -149,7 +150,8 @@ void ClientTraffic::count_subscription(const clients::Connection& connection,
 }
 
 // Returns whether every application that published until the subscription fell silent still does.
-bool ClientTraffic::are_publishers_running(const Subscription& subscription, base::Time time) const {
+bool ClientTraffic::are_publishers_running(const Subscription& subscription,
+                                           base::Time time) const {
   const auto senders = senders_.find(subscription.work.account);
   if (senders == senders_.end()) return false;
   const auto& progress = subscription.work.progress;
@@ -219,7 +221,8 @@ clients::Connections ClientTraffic::find_clients(const Work& work,
     if (!is_sending && backlog != Backlog::undelivered) return false;
     if (work.type == Work::Type::push_consumer) return subscribes_to(client, work.subject);
     const bool is_receiving = *listed_ - counts->second.last_received < kMaxPauseOfReader;
-    return work.type == Work::Type::pull_consumer && (backlog == Backlog::unacked || !is_receiving) &&
+    return work.type == Work::Type::pull_consumer &&
+           (backlog == Backlog::unacked || !is_receiving) &&
            std::ranges::any_of(client.subscriptions_list_detail, is_inbox);
   };
   clients::Connections involved;

@@ -46,7 +46,8 @@ class ClientTraffic {
 
   // Returns those of `all` whose server could keep the work from moving. Monitoring does not link pull
   // consumers and publishers to connections, so these include every client that behaves like one.
-  clients::Connections find_clients(const cluster::Work& work, const clients::Connections& all) const;
+  clients::Connections find_clients(const cluster::Work& work,
+                                    const clients::Connections& all) const;
 
  private:
   using ConnectionId = std::tuple<std::string, std::uint64_t, base::WallTime>;

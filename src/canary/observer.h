@@ -14,7 +14,8 @@ namespace canary {
 class Observer {
  public:
   // The arguments must outlive the observer.
-  Observer(const plan::Plan& plan, const cluster::Poller& poller, cluster::FlowTracker& flows) : plan_(plan), poller_(poller), flows_(flows) {}
+  Observer(const plan::Plan& plan, const cluster::Poller& poller, cluster::FlowTracker& flows)
+      : plan_(plan), poller_(poller), flows_(flows) {}
 
   // Subscribes to the JetStream API advisories of each account that has streams. Idempotent. If
   // there is no temporary node to connect to, uses any server except `busy_node`, because an open
@@ -57,7 +58,7 @@ class Observer {
 
   Analysis analysis;
   std::map<std::string, base::WallTime> investigated;  // by subject: its last error at that time
-  base::Time listed = base::Time::min();  // when all connections were last listed
+  base::Time listed = base::Time::min();               // when all connections were last listed
   base::Time next_listing = base::Time::min();
   base::nanoseconds time_waited{};  // total time this run has waited for canary traffic
 

@@ -15,7 +15,8 @@ const findings::Kind kWorkStuck(
          "messages were waiting. It moved again on an old server, and stopped again on the updated "
          "one. The run pauses, with that work on an old server. natsctl does not roll back by "
          "itself, because an application can also hang for reasons of its own."
-         "\n\nThe log of the updated server may show the cause, such as a permission that no longer "
+         "\n\nThe log of the updated server may show the cause, such as a permission that no "
+         "longer "
          "matches. Fix it and resume, or roll back."});
 
 namespace {
@@ -54,7 +55,8 @@ findings::Finding describe_stuck(const Work& work) {
 }
 
 bool WorkAnalysis::Item::is_covered() const {
-  return has_passed && work.progress.waited() < std::max(kMaxShortWait, 2 * work.progress.longest_wait());
+  return has_passed &&
+         work.progress.waited() < std::max(kMaxShortWait, 2 * work.progress.longest_wait());
 }
 
 void WorkAnalysis::update(Items& items, std::vector<Work> work) {
@@ -73,7 +75,8 @@ void WorkAnalysis::update(Items& items, std::vector<Work> work) {
     const auto& server = item.work.type == Work::Type::mqtt_session
                              ? traffic_.server_of(item.work.subject)
                              : item.work.leader;
-    const bool is_on_old_server = canaries_.empty() || (!server.empty() && !canaries_.contains(server));
+    const bool is_on_old_server =
+        canaries_.empty() || (!server.empty() && !canaries_.contains(server));
     item.has_waited_on_old_server |= is_on_old_server && progress.waited() >= kMaxShortWait;
     item.is_excused |= (canaries_.empty() && progress.is_stuck()) ||
                        (item.work.has_exited && (is_on_old_server || item.has_passed));
@@ -119,10 +122,12 @@ std::vector<const Work*> WorkAnalysis::awaited(const Checkpoint& checkpoint, bas
       const bool is_new_subscription =
           item.work.type == Work::Type::subscription && !item.has_passed && checkpoint.can_compare;
       return progress.is_frequent() &&
-             now - checkpoint.since < (is_new_subscription ? kMaxWaitForRequesters : kMaxWaitForMessages);
+             now - checkpoint.since <
+                 (is_new_subscription ? kMaxWaitForRequesters : kMaxWaitForMessages);
     }
     // Work that is known to pause would hold up every turn.
-    const bool pauses = item.work.type == Work::Type::copy || progress.longest_wait() > kMaxShortWait;
+    const bool pauses =
+        item.work.type == Work::Type::copy || progress.longest_wait() > kMaxShortWait;
     return !progress.is_stuck() && (checkpoint.is_last_chance || !item.has_passed || !pauses) &&
            (checkpoint.can_compare || progress.backlog() != Backlog::silent);
   };
@@ -183,7 +188,8 @@ std::vector<std::string> WorkAnalysis::untested() const {
 std::set<std::string> WorkAnalysis::passed_applications() const {
   std::set<std::string> failing_accounts;
   for (const auto& [key, item] : jetstream_) {
-    if (!item.is_covered() && item.work.progress.backlog() != Backlog::none && !item.work.has_exited)
+    if (!item.is_covered() && item.work.progress.backlog() != Backlog::none &&
+        !item.work.has_exited)
       failing_accounts.insert(item.work.account);
   }
   std::set<std::string> passed;

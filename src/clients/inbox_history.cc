@@ -207,8 +207,7 @@ std::vector<StalledClient> InboxHistory::identify(
 
   std::vector<StalledClient> stalled;
   for (std::size_t i = 0; i < lost.size(); ++i) {
-    if (times_.empty() ||
-        times_.back().first - lost[i].since < cluster::PullState::kRetryTime)
+    if (times_.empty() || times_.back().first - lost[i].since < cluster::PullState::kRetryTime)
       continue;
 
     std::set<Connection> connections;

@@ -193,7 +193,8 @@ void FlowTracker::update(Flow& flow, const RaftGroupView& group) const {
   flow.has_exited = false;
 }
 
-std::optional<Stall> FlowTracker::find_stall(const std::string& key, const RaftGroups& groups) const {
+std::optional<Stall> FlowTracker::find_stall(const std::string& key,
+                                             const RaftGroups& groups) const {
   const auto& flow = flows_.at(key);
   const auto silence = flow.seen - flow.last_advance;
   if (flow.has_exited || silence < kMinStall || flow.step.value_or("").empty()) return std::nullopt;
@@ -305,8 +306,8 @@ void FlowTracker::update_stalls() {
       // Do not blame a step if clients stop publishing or pulling, which is normal for cron jobs.
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
         news_.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
-                                          ? ""
-                                          : "; the stall began with step " + stall->step));
+                                           ? ""
+                                           : "; the stall began with step " + stall->step));
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
       if (stall->cause == Stall::Cause::no_leader) leaderless.insert(key);
       stalls_.push_back(*std::move(stall));
@@ -333,14 +334,16 @@ std::vector<Stall> FlowTracker::stalls() const {
 
 bool FlowTracker::has_active_pulls(base::Time time) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(
-      flows_, [&](const auto& one) { return one.second.pull && one.second.pull->is_pulling(time); });
+  return std::ranges::any_of(flows_, [&](const auto& one) {
+    return one.second.pull && one.second.pull->is_pulling(time);
+  });
 }
 
 bool FlowTracker::is_unsettled(base::Time time) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(
-      flows_, [&](const auto& one) { return one.second.pull && one.second.pull->is_unsettled(time); });
+  return std::ranges::any_of(flows_, [&](const auto& one) {
+    return one.second.pull && one.second.pull->is_unsettled(time);
+  });
 }
 
 std::vector<LostPull> FlowTracker::lost_pulls() const {

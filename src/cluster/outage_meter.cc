@@ -119,7 +119,8 @@ Outages OutageMeter::outages() const {
 }
 
 void OutageMeter::note_leaderless(const RaftGroupView& stream, base::nanoseconds duration) {
-  if (duration <= std::max<base::nanoseconds>(kMaxShortElection, outages_.longest_leaderless)) return;
+  if (duration <= std::max<base::nanoseconds>(kMaxShortElection, outages_.longest_leaderless))
+    return;
   outages_.longest_leaderless = duration;
   outages_.leaderless_stream = stream.path();
 }

@@ -36,8 +36,8 @@ bool PullState::is_busy() const {
 }
 
 bool PullState::is_lost() const {
-  return pulls_ && changed_ && no_request_since_ && seen_ - *no_request_since_ >= 2 * longest_own_pause_ &&
-         !is_busy();
+  return pulls_ && changed_ && no_request_since_ &&
+         seen_ - *no_request_since_ >= 2 * longest_own_pause_ && !is_busy();
 }
 
 // Tracks periods without a pull request. Unless such a period follows a leader change, it counts as
@@ -48,11 +48,11 @@ void PullState::track_missing_request(bool is_missing) {
   if (changed_ || seen_ - *no_request_since_ < kRetryTime) return;
   has_long_jobs_ = has_long_jobs_ || unacknowledged_ > 0;
   if (unacknowledged_ == 0)
-    longest_own_pause_ = std::max<base::nanoseconds>(longest_own_pause_, seen_ - *no_request_since_);
+    longest_own_pause_ =
+        std::max<base::nanoseconds>(longest_own_pause_, seen_ - *no_request_since_);
 }
 
-void PullState::note_change(const std::string& term,
-                                base::Time time) {
+void PullState::note_change(const std::string& term, base::Time time) {
   if (std::exchange(term_, term) == term) return;
   if (!changed_) may_have_lost_acks_ = has_request_ && !has_long_jobs_;
   // A client that takes one message at a time may have been between two requests.

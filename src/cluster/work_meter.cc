@@ -74,7 +74,8 @@ bool is_at_ack_limit(const nats::ConsumerDetail& consumer) {
   return limit > 0 && std::cmp_greater_equal(consumer.num_ack_pending, limit);
 }
 
-std::vector<const RaftGroupView*> origins_of(const RaftGroupView& stream, const RaftGroups& groups) {
+std::vector<const RaftGroupView*> origins_of(const RaftGroupView& stream,
+                                             const RaftGroups& groups) {
   std::vector<const RaftGroupView*> origins;
   for (const auto* source : sources_of(*stream.replicas.front().stream)) {
     if (const auto* origin = find_origin(stream, *source, groups)) origins.push_back(origin);
@@ -117,7 +118,8 @@ void WorkMeter::read_copy(const RaftGroupView& group,
                           const RaftGroups& groups,
                           Progress::Reading& reading) {
   const auto& stream = *group.leader()->stream;
-  reading.completed = growth(std::exchange(position_, stream.state.last_seq), stream.state.last_seq);
+  reading.completed =
+      growth(std::exchange(position_, stream.state.last_seq), stream.state.last_seq);
 
   bool lags = false;
   std::uint64_t available = 0;

@@ -44,7 +44,8 @@ class WorkMeter {
   nats::SequencePair delivered_;
   std::uint64_t position_ = 0;  // the ack floor, or a copy's last sequence
   std::uint64_t unacked_ = 0;
-  std::uint64_t held_ = 0;  // at the last move: the unacked messages, or the origins' last sequences
+  std::uint64_t held_ =
+      0;  // at the last move: the unacked messages, or the origins' last sequences
 };
 
 }  // namespace cluster

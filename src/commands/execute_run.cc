@@ -402,7 +402,9 @@ RunSummary run_steps(Session& session,
         [&] { return session.poller->cached(); },
         [&] { return traffic.take_gaps(); });
     run::ConsumerRecovery consumer_recovery(
-        session.plan, *session.poller, *context.flows, *session.clock, [&] { return runner.holds_lease(); });
+        session.plan, *session.poller, *context.flows, *session.clock, [&] {
+          return runner.holds_lease();
+        });
     context.consumer_recovery = &consumer_recovery;
     return execution.start(runner);
   }();

@@ -27,12 +27,12 @@ bool can_list_clients(const cluster::Sample& sample) {
 
 ConsumerRecovery::ConsumerRecovery(const plan::Plan& plan,
                                    cluster::Poller& poller,
- cluster::FlowTracker& flows,
+                                   cluster::FlowTracker& flows,
                                    base::Clock& clock,
                                    std::function<bool()> may_act)
     : plan_(plan),
       poller_(poller),
- flows_(flows),
+      flows_(flows),
       clock_(clock),
       may_act_(std::move(may_act)),
       thread_([this](const std::stop_token& stop) { work(stop); }) {}

@@ -293,7 +293,8 @@ void Execution::observe_canary(const Step& step) {
   canary_.subscribe(step.node);
   if (!is_needed) return;
   canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
-  if (step.action != playbook::kAnalyzeCanary) actions::record_client_traffic(canary_, context.poller);
+  if (step.action != playbook::kAnalyzeCanary)
+    actions::record_client_traffic(canary_, context.poller);
 }
 
 // A step without a gate only installs the config for a restart, which follows a gate.

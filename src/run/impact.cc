@@ -194,7 +194,8 @@ Lines describe_loss(const RunState& state, const Stop& evidence) {
     return {"API advisories show that requests of " + names + " fail only on the updated servers.",
             "Check whether the application sees these errors. " + remedy};
   if (const auto work = list_risk_subjects(evidence, canary::kWorkStuck); !work.empty())
-    return {"The following work is stuck on the updated servers, and moves on an old one: " + work + ".",
+    return {"The following work is stuck on the updated servers, and moves on an old one: " + work +
+                ".",
             remedy};
   if (const auto nodes = list_risk_subjects(evidence, canary::kAuthRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",

@@ -18,7 +18,8 @@ enum class Failures { errors, silence };
 class RandomWorkload {
  public:
   RandomWorkload(unsigned seed, Failures failures, bool is_release_broken) : random_(seed) {
-    failures == Failures::errors ? add_senders(is_release_broken) : add_receivers(is_release_broken);
+    failures == Failures::errors ? add_senders(is_release_broken)
+                                 : add_receivers(is_release_broken);
     add("wait {}ms\n{}$ natsctl upgrade plan.yaml --yes", between(0, 30'000), events_);
   }
 
@@ -186,16 +187,16 @@ void measure_false_alarms(Failures failures, unsigned runs) {
     ++total.at(workload.has_application_bug);
     stopped.at(workload.has_application_bug) += scenario.last().exit_code != 0;
   }
-  MESSAGE(
-      fmt::format("healthy release: {} of {} rolled back, {} paused; nonzero exit code: {} of {} without an "
-                  "application bug, {} of {} with one",
-                  rolled_back,
-                  runs,
- paused,
-                  stopped[0],
-                  total[0],
-                  stopped[1],
-                  total[1]));
+  MESSAGE(fmt::format(
+      "healthy release: {} of {} rolled back, {} paused; nonzero exit code: {} of {} without an "
+      "application bug, {} of {} with one",
+      rolled_back,
+      runs,
+      paused,
+      stopped[0],
+      total[0],
+      stopped[1],
+      total[1]));
   CHECK(100 * stopped[0] <= total[0]);
   CHECK(100 * paused <= runs);
 }
@@ -218,11 +219,12 @@ void measure_detection(Failures failures, unsigned runs) {
     rolled_back += transcript.find("[failed-and-rolled-back]") != std::string::npos;
   }
   MESSAGE(
-      fmt::format("broken release: {} of {} stopped while an old server remained, {} while two did, {} rolled back, "
+      fmt::format("broken release: {} of {} stopped while an old server remained, {} while two "
+                  "did, {} rolled back, "
                   "{} exited with 0",
                   stopped_in_time,
                   runs,
- stopped_at_once,
+                  stopped_at_once,
                   rolled_back,
                   missed));
   CHECK(100 * stopped_in_time >= 95 * runs);

@@ -36,8 +36,8 @@ clients::Connections list_for_analysis(canary::Observer& observer, const cluster
   if (requested < observer.next_listing) return {};
   const auto total = cluster::total_clients(poller.cached());
   using Subjects = cluster::Poller::Subjects;
-  auto all =
-      list_connections(poller, playbook::has_many_clients(total) ? Subjects::omit : Subjects::detail);
+  auto all = list_connections(
+      poller, playbook::has_many_clients(total) ? Subjects::omit : Subjects::detail);
   observer.listed = requested;
   observer.next_listing = base::current_clock().now() + playbook::min_listing_interval(total);
   if (!all) return {};
@@ -53,13 +53,14 @@ bool has_few_clients(const cluster::Snapshot& now) {
 bool has_recent_traffic(const cluster::Snapshot& now, const clients::Connections& all) {
   const auto has_received = [&](const clients::Connection& one) {
     const auto* sample = now.find(one.node);
-    return clients::is_application(one.client) && one.client.out_msgs > 0 && sample && sample->varz &&
-           sample->varz->now - one.client.last_activity < kRecentTraffic;
+    return clients::is_application(one.client) && one.client.out_msgs > 0 && sample &&
+           sample->varz && sample->varz->now - one.client.last_activity < kRecentTraffic;
   };
   const auto has_new_messages = [](const auto& entry) {
     const auto* leader = entry.second.leader();
     return leader && cluster::has_work(entry.second) &&
-           leader->sample->jsz.now - cluster::time_of_message(leader->stream->state.last_ts) < kRecentTraffic;
+           leader->sample->jsz.now - cluster::time_of_message(leader->stream->state.last_ts) <
+               kRecentTraffic;
   };
   return std::ranges::any_of(all, has_received) ||
          std::ranges::any_of(*cluster::shared_raft_groups(now), has_new_messages);
@@ -145,7 +146,8 @@ Result<GroupKeys> CanaryTraffic::move_leaders(const GroupKeys& keys,
     const auto now = context_.poller.fetch();
     for (const auto& [key, group] : cluster::raft_groups(now)) {
       const auto next = keys.contains(key) ? find_replica(group, side) : "";
-      if (!next.empty() && is_movable(context_.plan, group, now) && !is_on(side, group.leader()->node))
+      if (!next.empty() && is_movable(context_.plan, group, now) &&
+          !is_on(side, group.leader()->node))
         moves[key] = next;
     }
     auto failures = transfer_leaders(context_, moves, std::chrono::seconds(10));

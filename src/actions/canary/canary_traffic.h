@@ -21,7 +21,9 @@ base::Result<void> learn_traffic(canary::Observer& observer, cluster::Poller& po
 
 // Returns whether the group has a leader that natsctl may move. Some upgrade paths require a work queue's
 // leader to be upgraded; see lead_work_queues.cc.
-bool is_movable(const plan::Plan& plan, const cluster::RaftGroupView& group, const cluster::Snapshot& now);
+bool is_movable(const plan::Plan& plan,
+                const cluster::RaftGroupView& group,
+                const cluster::Snapshot& now);
 
 // Observes the traffic during the step analyze-canary, and moves it between canaries and old servers.
 class CanaryTraffic {

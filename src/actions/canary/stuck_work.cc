@@ -132,7 +132,8 @@ class Experiment {
     for (auto& trial : trials_) {
       std::ranges::set_intersection(
           trial.groups, moved, std::inserter(trial.moved_groups, trial.moved_groups.end()));
-      if (trial.was_moved() && trial.work.type == Work::Type::pull_consumer) timeout = kTimeForPulls;
+      if (trial.was_moved() && trial.work.type == Work::Type::pull_consumer)
+        timeout = kTimeForPulls;
     }
     traffic_.update();
     return wait_while_stuck("to test stuck work on an old server",
@@ -141,7 +142,8 @@ class Experiment {
   }
 
   // Returns the clients on canaries that may be involved in the work.
-  std::vector<nats::ConnInfo> find_clients(const Work& work, const clients::Connections& all) const {
+  std::vector<nats::ConnInfo> find_clients(const Work& work,
+                                           const clients::Connections& all) const {
     auto involved = analysis_.work().traffic().find_clients(work, all);
     std::erase_if(involved, [&](const auto& one) { return !analysis_.is_canary(one.node); });
     return clients::without_nodes(involved);
@@ -161,7 +163,8 @@ class Experiment {
       const auto involved = find_clients(*work, all);
       if (involved.size() + collect(&Trial::moved_clients).size() > kMaxMovedClients) continue;
       for (const auto& client : involved) {
-        if (may_disconnect_for_test(client)) trial.moved_clients.insert(cluster::instance_name(client));
+        if (may_disconnect_for_test(client))
+          trial.moved_clients.insert(cluster::instance_name(client));
       }
     }
     const bool has_moved =
@@ -254,7 +257,8 @@ class Experiment {
 
 Result<findings::Findings> check_work(Context& context, const canary::Checkpoint& checkpoint) {
   auto& analysis = context.canary->analysis.work();
-  const auto unless_accepted = [&accepted = context.plan.policy.accept](std::vector<const Work*> all) {
+  const auto unless_accepted = [&accepted =
+                                    context.plan.policy.accept](std::vector<const Work*> all) {
     std::erase_if(all, [&](const Work* work) {
       return accepted.covers(canary::kWorkStuck.id, work->path) ||
              accepted.covers(canary::kInconclusive.id, work->path);
@@ -268,7 +272,8 @@ Result<findings::Findings> check_work(Context& context, const canary::Checkpoint
       const auto awaited = unless_accepted(analysis.awaited(checkpoint, context.clock.now()));
       if (awaited.empty()) return false;
       wait.progress = "waiting for the work of " + awaited.front()->path + " to move";
-      if (context.clock.now() - checkpoint.since > kTimeForLeaders) wait.interval = base::Wait().interval;
+      if (context.clock.now() - checkpoint.since > kTimeForLeaders)
+        wait.interval = base::Wait().interval;
       // Work that is already stuck need not wait for a client's pause to end.
       const auto is_due_soon = [](const Work* work) {
         return work->progress.backlog() != Backlog::unrequested;

@@ -16,7 +16,8 @@ bool has_defect(const World& world, const std::string& node, const std::string& 
   return server.binary.defect == defect || std::ranges::contains(server.config.tags(), defect) ||
          std::ranges::all_of(world.hosts, [&](const auto& entry) {
            const Host& host = entry.second;
-           return host.is_temporary || (host.server && host.server->binary.defect == "late-" + defect);
+           return host.is_temporary ||
+                  (host.server && host.server->binary.defect == "late-" + defect);
          });
 }
 

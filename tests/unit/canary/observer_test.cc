@@ -95,7 +95,7 @@ TEST_CASE("the observer distinguishes rejected publishes from an idle stream on 
     cluster::Poller poller(base::current_clock());
     poller.add(plan.nodes[0]);
     cluster::FlowTracker flows;
-  canary::Observer observer(plan, poller, flows);
+    canary::Observer observer(plan, poller, flows);
     CHECK(observer.summarize({}, true).empty());
     observer.analysis.assume_worked("$G/SILENT");
     observer.analysis.assume_worked("$G/SMALL");
