@@ -64,7 +64,9 @@ class CanaryStep {
     if (!analysis_.has_canary()) return {};
     const auto old_servers = analysis_.servers_on(Side::old_server);
     const bool is_before_last_restart = old_servers == std::set{context_.step.node};
-    if (restarts_servers()) TRY(lead_on_canaries(is_before_last_restart));
+    // A reload moves no leader otherwise, so it does so only once.
+    if (restarts_servers() || analysis_.servers_on(Side::canary).size() == 1)
+      TRY(lead_on_canaries(is_before_last_restart));
     if (is_before_last_restart) {
       TRY(reconnect_leaf_nodes());
       TRY(reconnect_applications());
@@ -91,6 +93,13 @@ class CanaryStep {
     return traffic_.wait_while({progress, timeout}, condition);
   }
 
+  bool has_paused_run(const cluster::RaftGroupView& group) const {
+    return std::ranges::any_of(*context_.found, [&](const auto& finding) {
+      return finding.id == canary::kWorkStuck.id && finding.subject == group.path() &&
+             findings::blocks(finding, context_.plan.policy.accept);
+    });
+  }
+
   // Adds the moves to canaries that are due for the groups in `keys`.
   void add_moves(cluster::LeaderMoves& moves,
                  const std::vector<std::string>& keys,
@@ -109,7 +118,8 @@ class CanaryStep {
           is_last_chance
               ? !can_choose && (group.consumer.empty() || !cluster::is_in_use(group))
               : can_choose && analysis_.is_canary(context_.step.node) && moves.size() < limit;
-      if (is_due && !canary.empty()) moves[key] = can_choose ? canary : "";
+      if ((is_due || has_paused_run(group)) && !canary.empty())
+        moves[key] = can_choose ? canary : "";
     }
   }
 
@@ -130,8 +140,9 @@ class CanaryStep {
     context_.poller.refresh();
     TRY(wait_while(
         "waiting for an updated server to lead the active streams", std::chrono::seconds(1), [&] {
-          return std::ranges::any_of(analysis_.untested_streams(),
-                                     [&](const auto& key) { return moves.contains(key); });
+          const auto is_moving = [&](const auto& key) { return moves.contains(key); };
+          return std::ranges::any_of(analysis_.untested_streams(), is_moving) ||
+                 (checks_work() && std::ranges::any_of(analysis_.work().untested(), is_moving));
         }));
     observer_.time_waited += context_.clock.now() - started;
     return {};
@@ -201,11 +212,11 @@ class CanaryStep {
   // The last old server has asked its streams to step down, but the samples may not show that yet.
   bool is_election_pending() const {
     const auto groups = cluster::shared_raft_groups(context_.poller.cached());
-    return restarts_servers() &&
-           std::ranges::any_of(analysis_.untested_streams(), [&](const auto& key) {
-             return groups->contains(key) &&
-                    !traffic_.find_replica(groups->at(key), Side::canary).empty();
-           });
+    const auto can_move = [&](const auto& key) {
+      return groups->contains(key) && !traffic_.find_replica(groups->at(key), Side::canary).empty();
+    };
+    return restarts_servers() && (std::ranges::any_of(analysis_.untested_streams(), can_move) ||
+                                  std::ranges::any_of(analysis_.work().untested(), can_move));
   }
 
   Result<void> wait_for_traffic(bool is_last_chance) {
@@ -383,17 +394,22 @@ class CanaryStep {
     return at == steps.end() ? nullptr : &*at;
   }
 
-  // Like conclude(), for stuck work. If another analysis precedes the next change, the leaders that have
-  // just moved get the time until then, so that a healthy run does not wait for them.
-  StepResult conclude_work(bool is_last_chance) {
+  // If another analysis precedes the next change, the leaders that have just moved get the time until
+  // then, so that a healthy run does not wait for them.
+  bool checks_work() const {
     const auto* next = find_next_step();
-    if (next && next->action == playbook::kAnalyzeCanary && !context_.is_on_trial) return {};
+    return !next || next->action != playbook::kAnalyzeCanary || context_.is_on_trial;
+  }
+
+  // Like conclude(), for stuck work.
+  StepResult conclude_work(bool is_last_chance) {
+    if (!checks_work()) return {};
     const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
     const bool follows_restart = restarts_servers() && !has_old_server;
     const auto found = TRY(
         check_work(context_,
                    {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
-                    .is_last_chance = is_last_chance || next == nullptr,
+                    .is_last_chance = is_last_chance || find_next_step() == nullptr,
                     .can_compare = has_old_server}));
     record(found);
     const auto refusal = findings::refusal(found, context_.plan.policy.accept);

@@ -104,11 +104,13 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
     if (!is_push && !is_inbox(info))
       count_subscription(connection, info, listed_ ? received : 0, listing);
   }
-  if (!has_sent && !has_received) return counts;
+  if (!has_sent && !has_received && !is_new) return counts;
 
   const auto application = cluster::application_name(client);
-  if (has_sent) {
-    auto& sender = senders_[account_of(client)][application];
+  auto& senders = senders_[account_of(client)];
+  // The first messages on a new connection count only for a known publisher.
+  if (has_sent || (is_new && client.in_msgs > 0 && senders.contains(application))) {
+    auto& sender = senders[application];
     if (sender.last != *listed_) sender = {*listed_, sender.last};
   }
   // A reload keeps connections open, so their counts may predate it.

@@ -117,7 +117,11 @@ std::vector<const Work*> WorkAnalysis::awaited(const Checkpoint& checkpoint, bas
   std::vector<const Work*> work;
   const auto is_awaited = [&](const Item& item) {
     const auto& progress = item.work.progress;
-    if (item.is_excused || progress.has_moved_since(checkpoint.since)) return false;
+    const bool has_new_leader =
+        !item.work.leader.empty() && item.work.leader != progress.moved_on();
+    if (item.is_excused ||
+        (progress.has_moved_since(checkpoint.since) && (item.has_passed || !has_new_leader)))
+      return false;
     if (progress.backlog() == Backlog::none) {
       const bool is_new_subscription =
           item.work.type == Work::Type::subscription && !item.has_passed && checkpoint.can_compare;

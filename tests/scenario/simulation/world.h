@@ -128,7 +128,7 @@ struct Client {
   std::string only_server;  // empty: it knows all
   std::string password;
   std::vector<std::string> subjects;
-  std::string queue;  // of all its subscriptions
+  std::string queue = {};  // of all its subscriptions
 };
 
 // A time in which clients cannot use a stream, because it has no leader.
