@@ -118,8 +118,15 @@ class CanaryStep {
           is_last_chance
               ? !can_choose && (group.consumer.empty() || !cluster::is_in_use(group))
               : can_choose && analysis_.is_canary(context_.step.node) && moves.size() < limit;
-      if ((is_due || has_paused_run(group)) && !canary.empty())
-        moves[key] = can_choose ? canary : "";
+      if (canary.empty()) continue;
+      const auto next = can_choose ? canary : "";
+      if (is_due) moves[key] = next;
+      if (!has_paused_run(group)) continue;
+      moves[key] = next;
+      // The test has left the stream's leader on an old server too.
+      const auto& stream = groups.at(group.stream_key());
+      if (is_movable(context_.plan, stream, now) && !analysis_.is_canary(stream.leader()->node))
+        moves[stream.key()] = next;
     }
   }
 
@@ -411,6 +418,14 @@ class CanaryStep {
                    {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
                     .is_last_chance = is_last_chance || find_next_step() == nullptr,
                     .can_compare = has_old_server}));
+    const bool follows_reload = !found.empty() && !restarts_servers();
+    if (const auto sessions =
+            follows_reload ? find_sessions_stuck_by_reload(context_) : std::nullopt) {
+      record({*sessions});
+      return with_evidence(findings::refusal({*sessions}, context_.plan.policy.accept),
+                           Evidence::failed_health_check,
+                           context_.step.node);
+    }
     record(found);
     const auto refusal = findings::refusal(found, context_.plan.policy.accept);
     if (refusal || !has_old_server) return {};

@@ -159,7 +159,9 @@ bool ClientTraffic::are_publishers_running(const Subscription& subscription,
   const auto& progress = subscription.work.progress;
   bool is_any_running = false;
   for (const auto& [application, sender] : senders->second) {
-    if (subscription.applications.contains(application) || sender.last < progress.moved_after())
+    // The last messages of a publisher that has reconnected were never counted.
+    if (subscription.applications.contains(application) ||
+        sender.last + kMaxPauseOfPublisher < progress.moved_after())
       continue;
     if (sender.before_last < progress.moved_by() || time - sender.last > kMaxPauseOfPublisher)
       return false;

@@ -13,6 +13,7 @@
 #include "playbook/reload.h"
 #include "rules/rule.h"
 #include "run/next_steps.h"
+#include "run/recovery.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -213,6 +214,8 @@ base::Result<Decision> decide_response(Execution& run,
   incident.step = find_step_state(state, step, failure);
   incident.progress = failure.progress;
   if (step.is_of_member()) incident.phase = state.phase_of(step.node);
+  // The change of such a server is not complete, although its health gate has passed.
+  if (needs_restart_to_undo(step, failure)) incident.phase = NodePhase::activated;
   incident.has_faulty_peer =
       has_faulty_peer(state, step, faults) ||
       (incident.evidence == Evidence::none && is_mesh_incomplete(run.context.plan, now));

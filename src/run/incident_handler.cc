@@ -95,6 +95,9 @@ Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision
   if (decision.response == Response::pause) return EarlyOutcome();
   if (decision.response == Response::abort) {
     TRY(undo_effects());
+  } else if (decision.response == Response::revert &&
+             needs_restart_to_undo(step, decision.failure)) {
+    return revert_by_restart(run_, step.node, cause);
   } else if (step.is_of_member()) {
     return settle(step.node, intent_of(decision.response), cause);
   } else if (type.effect == playbook::Effect::reloads_config) {
@@ -118,7 +121,8 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& de
   }
   // A config that had to be reverted cannot be resumed.
   if (response == Response::revert && playbook::operation_of(state.steps).ends_on_failure &&
-      applies_change(step) && state.node_in_progress().empty()) {
+      (applies_change(step) || needs_restart_to_undo(step, failure)) &&
+      state.node_in_progress().empty()) {
     TRY(undo_effects());
     return Outcome::finished(Reason::step_failed, cause).after(failure);
   }

@@ -55,6 +55,8 @@ class NodeRecovery {
     return revert(move, is_rollback);
   }
 
+  Result<EarlyOutcome> restart() { return revert(Move::recover, true); }
+
  private:
   // The operator's maintenance command may restart the server, even with a different version.
   // natsctl neither counts the node as done nor undoes that restart.
@@ -155,7 +157,7 @@ class NodeRecovery {
       // The reload did not undo the change, so restart. The server still has clients, so use the
       // quorum checks of a rollback.
       TRY(run_.record_failure(step, failure, {.evidence = Evidence::change_rejected}));
-      return revert(Move::recover, true);
+      return restart();
     }
 
     if (is_rollback) {
@@ -237,6 +239,17 @@ Result<EarlyOutcome> settle_node(Execution& run,
                                  const std::string& cause,
                                  const FailureHandler& on_failure) {
   return NodeRecovery(run, node, cause, on_failure).settle(intent, run.state().phase_of(node));
+}
+
+bool needs_restart_to_undo(const Step& failed, const Failure& failure) {
+  return failed.action == playbook::kAnalyzeCanary &&
+         failure.evidence == Evidence::failed_health_check;
+}
+
+Result<EarlyOutcome> revert_by_restart(Execution& run,
+                                       const std::string& node,
+                                       const std::string& cause) {
+  return NodeRecovery(run, node, cause).restart();
 }
 
 Result<EarlyOutcome> recover_together(Execution& run,

@@ -24,6 +24,14 @@ base::Result<EarlyOutcome> settle_node(Execution& run,
                                        const std::string& cause,
                                        const FailureHandler& on_failure);
 
+// Returns whether a reload has broken something that only a restart resets, such as MQTT sessions.
+bool needs_restart_to_undo(const playbook::Step& failed, const Failure& failure);
+
+// Restores the previous config of a reloaded server, and restarts it. Returns like settle_node().
+base::Result<EarlyOutcome> revert_by_restart(Execution& run,
+                                             const std::string& node,
+                                             const std::string& cause);
+
 // Reverts a failed config reload that was applied to several servers at once. Reverts all the
 // servers together, then verifies or recovers each one. Returns nullopt on success, or the outcome
 // that stops the run.

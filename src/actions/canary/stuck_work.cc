@@ -4,7 +4,9 @@
 #include "actions/clients/client_drain.h"
 #include "base/log.h"
 #include "base/redact.h"
+#include "base/text.h"
 #include "cluster/client_library.h"
+#include "cluster/restart_risks.h"
 
 #include <algorithm>
 
@@ -19,6 +21,19 @@ using canary::Side;
 using cluster::Backlog;
 using cluster::kMaxClientPause;
 using cluster::Work;
+
+const findings::Kind kMqttStuck(
+    {.id = "mqtt-stuck",
+     .severity = findings::Severity::risk,
+     .why = "Reloading the other servers would stop their MQTT sessions too.",
+     .explanation =
+         "After a reload, all active MQTT sessions of a server made no progress for a minute, "
+         "while "
+         "messages were waiting. A session lives in the server process, and a second reload does "
+         "not "
+         "reset it. natsctl therefore restores the previous files and restarts that server, so "
+         "that "
+         "the devices reconnect.\n\nIf the new config is correct, apply it with a restart."});
 
 // How long to wait for the effect of moving leaders, before any client is disconnected. The clients of a
 // pull consumer are only guessed, so they first get the time to notice their missing heartbeats.
@@ -260,7 +275,8 @@ Result<findings::Findings> check_work(Context& context, const canary::Checkpoint
   const auto unless_accepted = [&accepted =
                                     context.plan.policy.accept](std::vector<const Work*> all) {
     std::erase_if(all, [&](const Work* work) {
-      return accepted.covers(canary::kWorkStuck.id, work->path) ||
+      return (work->type == Work::Type::mqtt_session && accepted.covers(kMqttStuck.id, "")) ||
+             accepted.covers(canary::kWorkStuck.id, work->path) ||
              accepted.covers(canary::kInconclusive.id, work->path);
     });
     return all;
@@ -290,6 +306,27 @@ Result<findings::Findings> check_work(Context& context, const canary::Checkpoint
     if (!found.empty()) return found;
   }
   return findings::Findings();
+}
+
+std::optional<findings::Finding> find_sessions_stuck_by_reload(const Context& context) {
+  const auto& node = context.step.node;
+  const auto& analysis = context.canary->analysis.work();
+  const auto count = std::ranges::count_if(analysis.stuck(), [&](const Work* work) {
+    return work->type == Work::Type::mqtt_session &&
+           analysis.traffic().server_of(work->subject) == node;
+  });
+  const auto needs_server = [&](const auto& entry) {
+    return entry.second.replica_on(node) && cluster::restart_risk(entry.second) != nullptr;
+  };
+  if (count == 0 ||
+      std::ranges::any_of(*cluster::shared_raft_groups(context.poller.cached()), needs_server))
+    return std::nullopt;
+  return kMqttStuck.at(
+      "",
+      fmt::format("The reload has stopped the deliveries to {} on {}.",
+                  base::count_of(static_cast<std::size_t>(count), "MQTT subscription"),
+                  node),
+      "Install the new files yourself, and apply them with natsctl restart.");
 }
 
 }  // namespace actions

@@ -18,4 +18,9 @@ namespace actions {
 // canary::kInconclusive. Accepted findings are skipped. Fails only if the run is canceled.
 base::Result<findings::Findings> check_work(Context& context, const canary::Checkpoint& checkpoint);
 
+// Returns a finding if the reload of the step's server has left its MQTT sessions stuck, and a restart of
+// that server would harm no stream. natsctl cannot move these clients, so only a restart frees them.
+// Call it after check_work().
+std::optional<findings::Finding> find_sessions_stuck_by_reload(const Context& context);
+
 }  // namespace actions

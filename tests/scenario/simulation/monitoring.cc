@@ -297,6 +297,7 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
       consumer.num_pending = model.last - reader.delivered;
       consumer.num_waiting = is_pulling(world, model, reader) ? 1 : 0;
       consumer.config.ack_policy = "explicit";
+      if (nats::is_internal(stream)) consumer.config.deliver_subject = consumer.name;
       describe_peers(world, consumer.cluster->replicas);
     }
     jsz.bytes += stream.state.bytes;

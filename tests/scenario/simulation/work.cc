@@ -25,6 +25,14 @@ std::string leader_of(const support::FakeStream& stream, const support::FakeCons
   return consumer.leader.empty() ? stream.leader : consumer.leader;
 }
 
+// The client of an MQTT session subscribes to the name of its consumer.
+bool has_stale_session(const World& world, const support::FakeConsumer& consumer) {
+  return std::ranges::any_of(world.clients, [&](const Client& client) {
+    return std::ranges::contains(client.subjects, consumer.name) &&
+           has_defect(world, client.host, "stops-sessions");
+  });
+}
+
 void copy_to_sources(World& world, const support::FakeStream& origin) {
   for (auto& stream : world.jetstream.streams) {
     if (!std::ranges::contains(stream.sources, origin.name, &nats::SourceInfo::name) ||
@@ -60,7 +68,8 @@ void deliver(World& world, support::FakeStream& stream) {
         (consumer.ack_floor != consumer.delivered && !worker.owes_acks))
       continue;
     consumer.delivered = stream.last;
-    worker.owes_acks = !worker.acks || has_defect(world, leader, "ignores-acks");
+    worker.owes_acks = !worker.acks || has_stale_session(world, consumer) ||
+                       has_defect(world, leader, "ignores-acks");
     if (!worker.owes_acks) consumer.ack_floor = consumer.delivered;
   }
 }

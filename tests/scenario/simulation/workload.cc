@@ -114,7 +114,7 @@ bool change_traffic(World& world,
 void Scenario::add_client(const Words& words) {
   auto& client = world().clients.emplace_back();
   client.connection = {.kind = std::ranges::contains(words, "leaf") ? "Leafnode" : "Client",
-                       .type = "nats",
+                       .type = option(words, "type", "nats"),
                        .ip = "127.0.0.1",
                        .name = words.at(1),
                        .lang = option(words, "lang", "go"),
