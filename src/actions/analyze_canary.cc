@@ -411,6 +411,7 @@ class CanaryStep {
   // Like conclude(), for stuck work.
   StepResult conclude_work(bool is_last_chance) {
     if (!checks_work()) return {};
+    const auto began = context_.clock.now();
     const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
     const bool follows_restart = restarts_servers() && !has_old_server;
     const auto found = TRY(
@@ -418,6 +419,8 @@ class CanaryStep {
                    {.since = started_ - (follows_restart ? kRecentMoveAfterRestart : kRecentMove),
                     .is_last_chance = is_last_chance || find_next_step() == nullptr,
                     .can_compare = has_old_server}));
+    base::log::info("canary: the check for stuck work took {}",
+                    base::format_duration(context_.clock.now() - began));
     const bool follows_reload = !found.empty() && !restarts_servers();
     if (const auto sessions =
             follows_reload ? find_sessions_stuck_by_reload(context_) : std::nullopt) {

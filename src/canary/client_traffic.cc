@@ -22,6 +22,8 @@ constexpr std::int64_t kMessagesOfReconnect = 2;
 // In how many lists a subscriber must lag behind others. Once may be due to a reconnect, or to the order
 // in which the servers responded.
 constexpr int kMinMissed = 3;
+// Allows for several publishers, and for several subscribers in one application.
+constexpr std::uint64_t kMaxMessagesPerPublish = 5;
 // A requester waits for its timeout before it sends again.
 constexpr auto kMaxPauseOfPublisher = std::chrono::seconds(6);
 // The default heartbeats and pull timeouts of client libraries are at least this far apart.
@@ -85,12 +87,14 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
   Counts counts{listing.time,
                 std::max(client.in_msgs, before.sent),
                 std::max(client.out_msgs, before.received),
+                before.published,
                 has_sent ? listing.time : before.last_sent,
                 has_received ? listing.time : before.last_received};
 
   // Without details, any message counts as the application's own.
   bool has_own_messages = client.subscriptions_list_detail.empty();
   bool may_consume = false;
+  auto published = client.in_msgs;
   for (const auto& info : client.subscriptions_list_detail) {
     const auto earlier = before.by_subscription.find(info.sid);
     const auto received =
@@ -100,28 +104,31 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
     const bool is_of_consumer = is_push || (is_inbox(info) && !info.subject.ends_with('*'));
     if (is_push) servers_[info.subject] = node;
     may_consume |= is_of_consumer;
+    if (is_push) published -= info.msgs;
     has_own_messages |= received > 0 && !is_of_consumer;
     if (!is_push && !is_inbox(info))
       count_subscription(connection, info, listed_ ? received : 0, listing);
   }
-  if (!has_sent && !has_received && !is_new) return counts;
+  counts.published = std::max(published, before.published);
+  note_publishes(client, counts.published - before.published);
+  if (!has_sent && !has_received) return counts;
 
-  const auto application = cluster::application_name(client);
-  auto& senders = senders_[account_of(client)];
-  // The first messages on a new connection count only for a known publisher.
-  if (has_sent || (is_new && client.in_msgs > 0 && senders.contains(application))) {
-    auto& sender = senders[application];
-    if (sender.last != *listed_) sender = {*listed_, sender.last};
-  }
   // A reload keeps connections open, so their counts may predate it.
   const auto changed = listing.canaries.find(node);
   if (changed == listing.canaries.end() || (!is_new && before.listed < changed->second))
     return counts;
-  auto& evidence = evidence_[application];
+  auto& evidence = evidence_[cluster::application_name(client)];
   evidence.has_own_traffic |= (has_received && has_own_messages) || (has_sent && !may_consume);
   if (has_received && may_consume && gets_more_than_heartbeats(client))
     evidence.delivering_accounts.insert(account_of(client));
   return counts;
+}
+
+void ClientTraffic::note_publishes(const nats::ConnInfo& client, std::int64_t count) {
+  if (!listed_ || count == 0) return;
+  auto& sender = senders_[account_of(client)][cluster::application_name(client)];
+  sender.total += static_cast<std::uint64_t>(count);
+  if (sender.last != *listed_) sender.before_last = std::exchange(sender.last, *listed_);
 }
 
 void ClientTraffic::count_subscription(const clients::Connection& connection,
@@ -151,7 +158,8 @@ void ClientTraffic::count_subscription(const clients::Connection& connection,
   if (count > 0) latest.canary = node;
 }
 
-// Returns whether every application that published until the subscription fell silent still does.
+// Returns whether every application that may have fed the subscription until it fell silent still
+// publishes. One that has sent only a fraction of its messages cannot explain the silence.
 bool ClientTraffic::are_publishers_running(const Subscription& subscription,
                                            base::Time time) const {
   const auto senders = senders_.find(subscription.work.account);
@@ -159,6 +167,7 @@ bool ClientTraffic::are_publishers_running(const Subscription& subscription,
   const auto& progress = subscription.work.progress;
   bool is_any_running = false;
   for (const auto& [application, sender] : senders->second) {
+    if (sender.total * kMaxMessagesPerPublish < subscription.total) continue;
     // The last messages of a publisher that has reconnected were never counted.
     if (subscription.applications.contains(application) ||
         sender.last + kMaxPauseOfPublisher < progress.moved_after())
@@ -182,6 +191,7 @@ void ClientTraffic::update_subscriptions(base::Time time) {
     const auto completed = subscription.queue.empty() && latest.is_on_canary
                                ? latest.received_on_canaries
                                : latest.received;
+    subscription.total += latest.received;
     const bool is_missing = completed == 0 && latest.exists;
     subscription.missed =
         is_missing ? subscription.missed + (published.contains(subscription.work.path) ? 1 : 0) : 0;
@@ -221,11 +231,12 @@ clients::Connections ClientTraffic::find_clients(const Work& work,
     if (work.type == Work::Type::subscription)
       return subscribes_to(client, work.subject) || (backlog == Backlog::silent && is_sending);
     if (work.type == Work::Type::mqtt_session) return subscribes_to(client, work.subject);
-    // No server can be the reason why a client sends neither acks nor requests.
-    if (!is_sending && backlog != Backlog::undelivered) return false;
-    if (work.type == Work::Type::push_consumer) return subscribes_to(client, work.subject);
+    // A client that gets its messages and sends nothing hangs, whichever server it has.
     const bool is_receiving = *listed_ - counts->second.last_received < kMaxPauseOfReader;
+    if (work.type == Work::Type::push_consumer)
+      return subscribes_to(client, work.subject) && (is_sending || !is_receiving);
     return work.type == Work::Type::pull_consumer &&
+           (is_sending || backlog == Backlog::undelivered) &&
            (backlog == Backlog::unacked || !is_receiving) &&
            std::ranges::any_of(client.subscriptions_list_detail, is_inbox);
   };

@@ -56,6 +56,7 @@ class ClientTraffic {
     base::Time listed{};
     std::int64_t sent = 0;
     std::int64_t received = 0;
+    std::int64_t published = 0;  // `sent` without one ack for each delivery
     base::Time last_sent{};
     base::Time last_received{};
     std::map<std::string, std::int64_t> by_subscription = {};  // by sid
@@ -65,12 +66,14 @@ class ClientTraffic {
   struct Sender {
     base::Time last{};
     base::Time before_last{};
+    std::uint64_t total = 0;
   };
 
   struct Subscription {
     cluster::Work work;
     std::string queue;
     std::set<std::string> applications = {};
+    std::uint64_t total = 0;
     int missed = 0;  // lists since its last message in which other subscribers had new ones
 
     // Since the previous list.
@@ -86,6 +89,7 @@ class ClientTraffic {
   struct Listing;
 
   Counts count(const clients::Connection& connection, const Listing& listing);
+  void note_publishes(const nats::ConnInfo& client, std::int64_t count);
   void count_subscription(const clients::Connection& connection,
                           const nats::SubInfo& info,
                           std::int64_t received,

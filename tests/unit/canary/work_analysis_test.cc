@@ -164,6 +164,22 @@ TEST_SUITE("canary: work") {
     CHECK(stuck() == (stalled.contains("web") ? "" : "$G/price"));
   }
 
+  TEST_CASE_FIXTURE(WorkOnCanary,
+                    "a push client is worth moving unless it gets messages and hangs") {
+    add_work(Work::Type::push_consumer, "W", "A");
+    connect("D", "worker", "deliver.W");
+    pass(3);
+    SUBCASE("it gets nothing") {
+      stalled = {"W", "worker"};
+    }
+    SUBCASE("it hangs") {
+      stalled = {"W"};
+    }
+    pass(5);
+    CHECK(analysis.traffic().find_clients(*analysis.find("W"), connections).size() ==
+          stalled.count("worker"));
+  }
+
   TEST_CASE_FIXTURE(WorkOnCanary, "one consumer of each type is tested first") {
     add_work(Work::Type::pull_consumer, "a", "A");
     add_work(Work::Type::pull_consumer, "b", "A");
