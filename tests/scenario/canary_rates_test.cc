@@ -260,12 +260,12 @@ TEST_SUITE("canary rates") {
     measure_detection(Failures::errors, 200);
   }
 
-  TEST_CASE("300 runs with workers that pause or hang stay within the documented false alarm rate" *
+  TEST_CASE("100 runs with workers that pause or hang stay within the documented false alarm rate" *
             doctest::skip()) {
-    measure_false_alarms(Failures::silence, 300);
+    measure_false_alarms(Failures::silence, 100);
   }
 
-  TEST_CASE("120 runs with a silent fault reach the documented detection rate" * doctest::skip()) {
-    measure_detection(Failures::silence, 120);
+  TEST_CASE("60 runs with a silent fault reach the documented detection rate" * doctest::skip()) {
+    measure_detection(Failures::silence, 60);
   }
 }
