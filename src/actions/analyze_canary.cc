@@ -5,8 +5,8 @@
 //
 // A playbook runs this step twice per node. Before the restart, it observes the clients and leaders
 // that have just moved away. After the restart, it makes the server the leader of a few active
-// streams and consumers. Just before the last restart, all traffic is on canaries while one old server is still
-// available for comparison. Before an approval or a soak, the server also gets clients.
+// streams and consumers. Just before the last restart, all traffic is on canaries while one old server
+// is still available for comparison. Before an approval or a soak, the server also gets clients.
 // The last of these steps before each change, and before the end, also looks for stuck work.
 #include "actions/action_factories.h"
 #include "actions/canary/stuck_work.h"
@@ -130,8 +130,8 @@ class CanaryStep {
     }
   }
 
-  // Moves the leaders of untested streams and consumers to canaries. A canary does not restart again, so each
-  // move saves a later one. Before 2.11, a request cannot name the next leader, so a canary is
+  // Moves the leaders of untested streams and consumers to canaries. A canary does not restart again, so
+  // each move saves a later one. Before 2.11, a request cannot name the next leader, so a canary is
   // certain to win only when the last old server steps down.
   Result<void> lead_on_canaries(bool is_last_chance) {
     const auto now = context_.poller.cached();

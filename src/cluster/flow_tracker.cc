@@ -272,7 +272,8 @@ void FlowTracker::observe_unreported(const Snapshot& now, base::Time time) {
   }
   std::erase_if(flows_, [](const auto& entry) {
     const auto& flow = entry.second;
-    return !flow.is_reported && flow.name.empty() && !flow.pull;
+    return !flow.is_reported && flow.name.empty() && !flow.pull &&
+           !flow.work.work().progress.is_active();
   });
 }
 
