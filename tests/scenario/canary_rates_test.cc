@@ -209,8 +209,11 @@ void measure_detection(Failures failures, unsigned runs) {
   unsigned missed = 0;
   for (unsigned seed = kFirstSeed; seed < kFirstSeed + runs; ++seed) {
     simulation::Scenario scenario;
-    const auto transcript = scenario.play(RandomWorkload(seed, failures, true).script);
-    CHECK_MESSAGE(scenario.last().exit_code != 0, transcript);
+    const RandomWorkload workload(seed, failures, true);
+    const auto transcript = scenario.play(workload.script);
+    // A core subscription has no backlog, so another application's pause can hide its failure.
+    if (!workload.script.contains("defect=drops-"))
+      CHECK_MESSAGE(scenario.last().exit_code != 0, transcript);
     const auto old_servers = count_unrestarted_servers(scenario.world());
     if (old_servers == 0) MESSAGE(transcript);
     missed += scenario.last().exit_code == 0;

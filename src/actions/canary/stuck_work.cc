@@ -89,6 +89,12 @@ class Experiment {
     return work.progress.backlog() != Backlog::none && work.progress.waited() < kMaxClientPause;
   }
 
+  // Any application that pauses can explain the silence of a subscription. After a cure, that only earns
+  // it more time.
+  static bool is_silent(const Work& work) {
+    return work.type == Work::Type::subscription && work.progress.backlog() == Backlog::none;
+  }
+
   // The leader of an origin stream also runs the consumer that feeds its copies.
   GroupKeys find_groups(const Work& work) const {
     const auto groups = cluster::shared_raft_groups(context_.poller.cached());
@@ -110,12 +116,6 @@ class Experiment {
     if (work) return work;
     // It may only be in an election, or reconnecting.
     return trial.was_moved() ? &trial.work : nullptr;
-  }
-
-  // Like find_stuck(), for work that certainly has a backlog.
-  const Work* find_waiting(Trial& trial) const {
-    const auto* work = find_stuck(trial) ? analysis_.work().find(trial.work.key) : nullptr;
-    return work && work->progress.backlog() != Backlog::none ? work : nullptr;
   }
 
   Result<void> wait_while_stuck(const std::string& purpose,
@@ -206,8 +206,8 @@ class Experiment {
   findings::Findings conclude_uncured() {
     findings::Findings found;
     for (auto& trial : trials_) {
-      const auto* work = find_waiting(trial);
-      if (!work) continue;
+      const auto* work = find_stuck(trial) ? analysis_.work().find(trial.work.key) : nullptr;
+      if (!work || work->progress.backlog() == Backlog::none) continue;
       if (trial.is_compared || analysis_.work().has_other_explanation(*work)) {
         base::log::info("canary: {} is stuck regardless of the update",
                         base::redacted_output(work->path));
@@ -244,6 +244,7 @@ class Experiment {
     // The move itself may have cost a request, which a slow client has yet to repeat.
     TRY(wait_while_stuck(
         "to see whether stuck work resumes", kMaxClientPause, [](const Trial&, const Work& work) {
+          if (is_silent(work)) return true;
           return may_be_pausing(work) &&
                  (!work.progress.is_stuck() || work.progress.backlog() == Backlog::unrequested);
         }));
@@ -251,8 +252,8 @@ class Experiment {
     findings::Findings found;
     std::vector<Trial> confirmed;
     for (auto& trial : trials_) {
-      const auto* work = find_waiting(trial);
-      if (!work) continue;
+      const auto* work = find_stuck(trial) ? analysis_.work().find(trial.work.key) : nullptr;
+      if (!work || (work->progress.backlog() == Backlog::none && !is_silent(*work))) continue;
       found.push_back(canary::describe_stuck(*work));
       confirmed.push_back(trial);
     }
