@@ -39,6 +39,25 @@ bool copies_everything(const nats::StreamDetail& stream, const nats::SourceInfo&
          std::ranges::none_of(stream.config.reported["sources"].items(), transforms);
 }
 
+bool reads_whole_stream(const GroupReplica& replica) {
+  const auto& stream = *replica.stream;
+  auto filters = replica.consumer->config.filter_subjects;
+  if (const auto& filter = replica.consumer->config.filter_subject; !filter.empty())
+    filters.push_back(filter);
+  const auto is_read = [&](const auto& subject) { return std::ranges::contains(filters, subject); };
+  return filters.empty() || std::ranges::contains(filters, ">") ||
+         (sources_of(stream).empty() && stream.config.subject_transform.fields().empty() &&
+          !stream.config.subjects.empty() && std::ranges::all_of(stream.config.subjects, is_read));
+}
+
+// A leader that cannot find its next message also reports none as pending, so the stream is asked too.
+bool has_pending(const GroupReplica& leader) {
+  const auto& state = leader.stream->state;
+  return leader.consumer->num_pending > 0 ||
+         (state.messages > 0 && state.last_seq > leader.consumer->delivered.stream_seq + 1 &&
+          reads_whole_stream(leader));
+}
+
 // `held` messages were already unacked when the consumer last moved. One more may be a lost ack, or a
 // message that the application retries later.
 Backlog backlog_of(const RaftGroupView& group, std::uint64_t held) {
@@ -46,7 +65,7 @@ Backlog backlog_of(const RaftGroupView& group, std::uint64_t held) {
   const bool may_be_abandoned = group.is_ephemeral() || nats::is_internal(*group.leader()->stream);
   if (consumer.paused || (may_be_abandoned && !has_request(consumer))) return Backlog::none;
   const bool misses_acks = consumer.num_ack_pending > held + 1;
-  if (consumer.num_pending == 0) return misses_acks ? Backlog::unacked : Backlog::none;
+  if (!has_pending(*group.leader())) return misses_acks ? Backlog::unacked : Backlog::none;
   if (is_at_ack_limit(consumer)) return Backlog::unacked;
   if (!has_request(consumer)) return Backlog::unrequested;
   return misses_acks ? Backlog::unacked : Backlog::undelivered;

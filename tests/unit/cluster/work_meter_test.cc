@@ -19,6 +19,7 @@ struct MeteredWork {
   support::FakeClock clock;
   nats::ConsumerDetail consumer{.config = {.durable_name = "DUR", .ack_policy = "explicit"},
                                 .num_waiting = 1};
+  bool has_messages = false;  // beyond those that the consumer reports
   cluster::WorkMeter of_consumer;
   cluster::WorkMeter of_copy;
 
@@ -30,6 +31,7 @@ struct MeteredWork {
       change();
       jetstream.show(servers, [&](const std::string&, nats::Jsz& jsz) {
         for (auto& stream : jsz.account_details[0].stream_detail) {
+          if (stream.name == "ORDERS" && !has_messages) stream.state.messages = 0;
           for (auto& detail : stream.consumer_detail) {
             consumer.name = detail.name;
             consumer.cluster = detail.cluster;
@@ -126,6 +128,17 @@ TEST_SUITE("cluster: work meter") {
     consumer.num_pending = 5;
     pass(40);
     CHECK_FALSE(progress().is_stuck());
+  }
+
+  TEST_CASE_FIXTURE(MeteredWork, "the stream shows a backlog that an unfiltered consumer denies") {
+    SUBCASE("it reads everything") {}
+    SUBCASE("it filters") {
+      consumer.config.filter_subject = "orders.eu";
+    }
+    deliver_and_ack(3);
+    has_messages = true;
+    pass(5);
+    CHECK(progress().is_stuck() == consumer.config.filter_subject.empty());
   }
 
   TEST_CASE_FIXTURE(MeteredWork, "a new leader gets no credit for its first report") {
