@@ -177,8 +177,9 @@ const std::vector<ActionType>& action_types() {
                   "not reconnect",
        .scope = each_node},
       {.name = "analyze-canary",
-       .meaning = "compares authentication, JetStream API requests and publishes on updated and "
-                  "old servers, and fails on a regression; moves a few leaders and clients for "
+       .meaning = "compares authentication, JetStream API requests, publishes and the progress of "
+                  "consumers and subscriptions on updated and old servers, and fails on a "
+                  "regression or stuck work; moves a few leaders and clients for "
                   "that comparison; before an approval or a soak, moves a share of each "
                   "application to the restarted server",
        .scope = each_node},
