@@ -379,7 +379,10 @@ std::vector<PlantedFault> planted_faults() {
        R"sh( eval ": $sudo_password";)sh",
        kCallAsOperator,
        "sudo-password install"},
-      {R"sh(export -p; quote "$PWD";)sh", " quoted=$PWD;", kCallAsOperator, "sudo environment"},
+      {R"sh(describe_login() { quote "$natsctl_directory";)sh",
+       " quoted=$natsctl_directory;",
+       kCallAsOperator,
+       "sudo environment"},
   };
 }
 
