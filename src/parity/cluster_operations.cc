@@ -12,6 +12,16 @@ namespace {
 
 using base::Json;
 
+// A duplicate with an expected sequence has two reasons for its rejection, and which one a server gives
+// depends on its release and on the stream's replicas. Source: server/stream.go, processJetStreamMsg.
+probe::Write without_conditions(probe::Write write) {
+  for (auto& message : write.messages) {
+    std::erase_if(message.headers,
+                  [](const auto& header) { return header.first.starts_with("Nats-Expected-"); });
+  }
+  return write;
+}
+
 void use_kind(Exercise& test, const StreamKind& kind) {
   constexpr std::uint64_t kCount = 12;
   auto config = kind.consumer;
@@ -23,7 +33,8 @@ void use_kind(Exercise& test, const StreamKind& kind) {
   const probe::LoadWrites writes(stream.config());
   for (std::uint64_t number = 1; number <= kCount; ++number)
     test.record("publish", stream.write(writes.plain_write(number, probe::kMinMessageSize)));
-  test.record("duplicate", stream.write(writes.duplicate(kCount, probe::kMinMessageSize)));
+  test.record("duplicate",
+              stream.write(without_conditions(writes.duplicate(kCount, probe::kMinMessageSize))));
   test.record("conflicting write", stream.write(writes.conflict(kCount, probe::kMinMessageSize)));
 
   const auto messages = consumer.fetch(kCount);

@@ -139,7 +139,7 @@ TEST_SUITE("parity: test of the target") {
     EditedServers servers(Release::real("2.10"), Release::real("newest"));
     auto usage = everything();
     usage.is_clustered = false;
-    usage.kinds.clear();
+    usage.kinds[0].stream = parity::json("{'max_msgs_per_subject':100,'allow_direct':true}");
     const auto report = servers.test(usage);
     CHECK(findings_text(report, servers.releases) == "");
     CHECK(base::join(report.unsupported, ", ") == "");
