@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/flow_tracker.h"
-
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_jetstream.h"
 
