@@ -117,8 +117,7 @@ std::string HistoryWriter::finish(Reason result, const std::vector<std::string>&
 void HistoryWriter::follow_successor() {
   const auto history = read_history(context_.plan, context_.lease_executors);
   const auto entry = history ? history->find_run(recorder_.run()) : std::nullopt;
-  if (entry && entry->runs.back() != recorder_.run())
-    try_to_record(recorder_, {.handover = entry});
+  if (entry && entry->runs.back() != recorder_.run()) try_to_record(recorder_, {.handover = entry});
 }
 
 }  // namespace run
