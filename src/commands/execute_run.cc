@@ -344,6 +344,26 @@ struct Execution {
   const Start& start;
 };
 
+// Samples the cluster and recovers stalled consumers for as long as the runner works.
+Result<run::Outcome> run_with_watchers(run::Runner& runner,
+                                       run::RunnerContext& context,
+                                       run::Journal& journal,
+                                       Traffic& traffic,
+                                       const Start& start) {
+  const run::ClusterSampler sampler(
+      journal,
+      context.clock,
+      *context.flows,
+      [&] { return context.poller.cached(); },
+      [&] { return traffic.take_gaps(); });
+  run::ConsumerRecovery consumer_recovery(
+      context.plan, context.poller, *context.flows, context.clock, [&] {
+        return runner.holds_lease();
+      });
+  context.consumer_recovery = &consumer_recovery;
+  return start(runner);
+}
+
 RunSummary run_steps(Session& session,
                      ActiveRun& active_run,
                      run::Journal& journal,
@@ -394,20 +414,7 @@ RunSummary run_steps(Session& session,
   if (options.site) show_on_site(*options.site, active_run.run);
   auto view =
       options.is_quiet ? start_brief_view(session, journal) : start_view(session, journal, options);
-  const auto outcome = [&] {
-    const run::ClusterSampler sampler(
-        journal,
-        *session.clock,
-        *context.flows,
-        [&] { return session.poller->cached(); },
-        [&] { return traffic.take_gaps(); });
-    run::ConsumerRecovery consumer_recovery(
-        session.plan, *session.poller, *context.flows, *session.clock, [&] {
-          return runner.holds_lease();
-        });
-    context.consumer_recovery = &consumer_recovery;
-    return execution.start(runner);
-  }();
+  const auto outcome = run_with_watchers(runner, context, journal, traffic, execution.start);
   const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
   active_run.store.clear_request(active_run.run);
   remove_finished_draft(session, runner.state());
