@@ -564,6 +564,8 @@ std::set<std::string> Analysis::passed_applications() const {
     if (verdict_of(kind, requests) == Verdict::passed && kind.operation != "CONSUMER.INFO")
       passed.insert(fleets_.generalize(kind.application));
   }
+  for (const auto& application : work_.doubted_applications())
+    passed.erase(fleets_.generalize(application));
   return passed;
 }
 

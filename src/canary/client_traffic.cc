@@ -118,9 +118,10 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
   if (changed == listing.canaries.end() || (!is_new && before.listed < changed->second))
     return counts;
   auto& evidence = evidence_[cluster::application_name(client)];
-  evidence.has_own_traffic |= (has_received && has_own_messages) || (has_sent && !may_consume);
-  if (has_received && may_consume && gets_more_than_heartbeats(client))
-    evidence.delivering_accounts.insert(account_of(client));
+  const bool gets_deliveries = may_consume && gets_more_than_heartbeats(client);
+  evidence.has_traffic |=
+      (has_received && (has_own_messages || gets_deliveries)) || (has_sent && !may_consume);
+  if (may_consume) evidence.consuming_accounts.insert(account_of(client));
   return counts;
 }
 

@@ -25,8 +25,8 @@ class ClientTraffic {
  public:
   // What an application has done on a canary.
   struct Evidence {
-    bool has_own_traffic = false;  // publishes, responses, or messages to a subscription
-    std::set<std::string> delivering_accounts = {};  // in which it got messages from consumers
+    bool has_traffic = false;  // publishes, responses, or messages of a subscription or consumer
+    std::set<std::string> consuming_accounts = {};  // in which it may use a consumer
   };
 
   // Subscriptions need ConnInfo::subscriptions_list_detail. `deliver_subjects` belong to consumers.

@@ -188,19 +188,27 @@ std::vector<std::string> WorkAnalysis::untested() const {
   return first;
 }
 
-// Monitoring does not show whose consumer is stuck, so none of the account's deliveries count then.
-std::set<std::string> WorkAnalysis::passed_applications() const {
+// Monitoring does not show whose consumer is stuck, so that casts doubt on all of the account's workers.
+std::set<std::string> WorkAnalysis::doubted_applications() const {
   std::set<std::string> failing_accounts;
   for (const auto& [key, item] : jetstream_) {
     if (!item.is_covered() && item.work.progress.backlog() != Backlog::none &&
         !item.work.has_exited)
       failing_accounts.insert(item.work.account);
   }
+  const auto fails = [&](const std::string& account) { return failing_accounts.contains(account); };
+  std::set<std::string> doubted;
+  for (const auto& [application, evidence] : traffic_.evidence()) {
+    if (std::ranges::any_of(evidence.consuming_accounts, fails)) doubted.insert(application);
+  }
+  return doubted;
+}
+
+std::set<std::string> WorkAnalysis::passed_applications() const {
+  const auto doubted = doubted_applications();
   std::set<std::string> passed;
   for (const auto& [application, evidence] : traffic_.evidence()) {
-    const auto works = [&](const auto& account) { return !failing_accounts.contains(account); };
-    if (evidence.has_own_traffic || std::ranges::any_of(evidence.delivering_accounts, works))
-      passed.insert(application);
+    if (evidence.has_traffic && !doubted.contains(application)) passed.insert(application);
   }
   return passed;
 }

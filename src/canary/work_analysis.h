@@ -64,6 +64,9 @@ class WorkAnalysis {
   // Returns the applications whose work has moved on a canary, by cluster::application_name().
   std::set<std::string> passed_applications() const;
 
+  // Returns the applications that may use a consumer that has not passed. No other traffic passes them.
+  std::set<std::string> doubted_applications() const;
+
   struct Coverage {
     std::size_t consumers = 0;  // that have passed
     std::size_t subscriptions = 0;

@@ -104,6 +104,20 @@ TEST_SUITE("canary: work") {
     CHECK(analysis.coverage().uncovered == std::vector<std::string>{"consumer W"});
   }
 
+  TEST_CASE_FIXTURE(WorkOnCanary, "responses do not pass a worker whose consumer is stuck") {
+    add_work(Work::Type::pull_consumer, "W", "D");
+    connect("D", "requester", "_INBOX.replies.*");
+    connect("D", "worker", "_INBOX.pull");
+    connections.back().client.subscriptions_list_detail.push_back(
+        {.subject = "_INBOX.replies.*", .sid = "2"});
+    pass(4);
+    CHECK(analysis.passed_applications() == Applications{"requester", "worker"});
+    stalled = {"W"};
+    pass(4);
+    CHECK(analysis.passed_applications() == Applications{"requester"});
+    CHECK(analysis.doubted_applications() == Applications{"worker"});
+  }
+
   TEST_CASE_FIXTURE(WorkOnCanary, "an excuse lasts until the work moves again") {
     add_work(Work::Type::pull_consumer, "W", "D");
     pass(3);
