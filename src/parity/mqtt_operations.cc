@@ -59,6 +59,33 @@ void mqtt_sessions(Exercise& test) {
   test.record("will", late.next(1));
 }
 
+// An empty message removes the retained one, which a server may do only after its ack.
+void mqtt_retention(Exercise& test) {
+  const auto topic = test.id() + "/kept/a";
+  MqttClient publisher(test, 0, {test.id() + "r"});
+  MqttClient subscriber(test, 0, {test.id() + "n"});
+  const auto subscribe_again = [&] {
+    subscriber.subscribe(test.id() + "/kept/+", 0);
+    publisher.publish(topic, "live", 1);
+    auto messages = subscriber.next(1);
+    if (!messages.empty() && !messages[0].contains("live")) subscriber.next(1);
+    return messages.empty() ? "" : messages[0];
+  };
+  const auto record_once = [&](const std::string& step, const std::string& data) {
+    std::string first;
+    test.wait_until([&] {
+      first = subscribe_again();
+      return first.contains(data);
+    });
+    test.record(step, first);
+  };
+  publisher.publish(topic, "stored", 1, true);
+  record_once("retained message for a wildcard", "stored");
+  publisher.publish(topic, "", 1, true);
+  subscriber.next(1);
+  record_once("first message after a removal", "live");
+}
+
 }  // namespace
 
 Operations mqtt_operations() {
@@ -67,6 +94,7 @@ Operations mqtt_operations() {
     test.allow(kMqttSetupTime);
     mqtt_messages(test);
     mqtt_sessions(test);
+    mqtt_retention(test);
   };
   return {{"mqtt", Spread::one_stream, mqtt, 0, true, "over MQTT"}};
 }
