@@ -8,8 +8,10 @@
 #include "cluster/diagnosis.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
+#include "parity/test_target.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
+#include "playbook/playbook.h"
 #include "playbook/reload.h"
 #include "rules/rule.h"
 #include "run/next_steps.h"
@@ -120,7 +122,8 @@ bool is_mesh_incomplete(const plan::Plan& plan, const cluster::Snapshot& now) {
 StepState find_step_state(const RunState& state, const Step& step, const Failure& failure) {
   const auto& type = step.type();
   const bool has_changes = changed_the_cluster(state);
-  if (type.ends_run_on_failure() || (type.needs_leases() && !type.changes() && !has_changes))
+  if (type.ends_run_on_failure() || (type.needs_leases() && !type.changes() && !has_changes) ||
+      is_target_rejected(state, failure))
     return StepState::all_or_nothing;
 
   const bool is_pending = failure.progress == Progress::pending;
@@ -185,6 +188,18 @@ bool is_needed_for_quorum(Execution& run,
 }
 
 }  // namespace
+
+bool is_target_rejected(const RunState& state, const Failure& failure) {
+  const auto is_of_target = [](const std::string& risk) {
+    const auto id = findings::id_of(risk);
+    return id == parity::kTargetDiffers.id || id == parity::kTargetCrashed.id;
+  };
+  const auto is_untouched = [&](const std::string& node) {
+    return state.phase_of(node) == NodePhase::pending;
+  };
+  return std::ranges::any_of(failure.error.risks, is_of_target) && !state.predecessor &&
+         std::ranges::all_of(playbook::members_of(state.steps), is_untouched);
+}
 
 base::Result<Decision> decide_response(Execution& run,
                                        const Step& step,

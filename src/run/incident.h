@@ -19,6 +19,10 @@ struct Decision {
   Response response = Response::pause;
 };
 
+// Returns whether the target has failed its test before any member's turn. Such a run ends instead of
+// pausing, because its temporary node would keep that release in the cluster.
+bool is_target_rejected(const RunState& state, const actions::Failure& failure);
+
 // Adds a new diagnosis of the servers to the failure of a step. Logs and returns the response of the
 // failure policy. Changes nothing. Fails only with journal errors.
 base::Result<Decision> decide_response(Execution& run,

@@ -115,6 +115,8 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& de
   const auto& [failure, incident, response] = decision;
   const auto& cause = failure.error.what;
   if (response == Response::abort) {
+    if (is_target_rejected(state, failure))
+      return Outcome::finished(Reason::not_ready, cause).after(failure);
     const bool is_refusal = type.ends_run_on_failure() && failure.error.code == ErrorCode::refused;
     return Outcome::finished(is_refusal ? Reason::findings : Reason::step_failed, cause)
         .after(failure);
