@@ -73,6 +73,8 @@ void upgrade_and_be_killed(const std::string& type) {
   cluster.natsctl.kill();
   const auto resumed = cluster.natsctl.run({"resume"});
   CHECK_MESSAGE(resumed.exit_code == 0, resumed.text);
+  const auto journal = cluster.natsctl.run({"journal", "-v"});
+  CHECK_MESSAGE(journal.has("gave the same results"), journal.text);
   for (const auto& name : ContainerCluster::kNames) {
     CAPTURE(name);
     CHECK(cluster.version(name) == new_server().version);

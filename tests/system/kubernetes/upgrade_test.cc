@@ -241,6 +241,7 @@ TEST_SUITE("kubernetes: upgrades") {
     const auto done = cluster.natsctl(command);
     CAPTURE(done.text);
     REQUIRE(done.exit_code == 0);
+    CHECK(done.has("gave the same results"));
     CHECK(support::finds(done.text, "statefulset-owner"));
     CHECK_FALSE(support::finds(done.text, "single-url-clients"));
     // This user may not read the values of the release.

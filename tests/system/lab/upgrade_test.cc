@@ -78,6 +78,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     ::kill(natsctl, SIGKILL);
     const auto killed = cluster.end_of(natsctl);
     CHECK(support::finds(killed.text, "abrupt-stop"));  // Debian's unit of 2.9
+    CHECK_MESSAGE(killed.has("gave the same results"), killed.text);
 
     const auto resumed = cluster.end_of(cluster.start_as_operator("deploy", {"resume"}));
     REQUIRE_MESSAGE(resumed.exit_code == 0, resumed.text);
