@@ -103,9 +103,9 @@ class CanaryStep {
   // Adds the moves to canaries that are due for the groups in `keys`.
   void add_moves(cluster::LeaderMoves& moves,
                  const std::vector<std::string>& keys,
+                 const cluster::Snapshot& now,
                  const cluster::RaftGroups& groups,
                  bool is_last_chance) const {
-    const auto now = context_.poller.cached();
     const auto limit = moves.size() + kMaxEarlyMoves;
     for (const auto& key : keys) {
       const auto at = groups.find(key);
@@ -137,8 +137,8 @@ class CanaryStep {
     const auto now = context_.poller.cached();
     const auto groups = cluster::raft_groups(now);
     cluster::LeaderMoves moves;
-    add_moves(moves, analysis_.untested_streams(), groups, is_last_chance);
-    add_moves(moves, analysis_.work().untested(), groups, is_last_chance);
+    add_moves(moves, analysis_.untested_streams(), now, groups, is_last_chance);
+    add_moves(moves, analysis_.work().untested(), now, groups, is_last_chance);
 
     const auto requested = request_step_downs(context_, groups, moves);
     if (!requested || *requested == 0) return base::check_canceled();
