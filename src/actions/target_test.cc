@@ -17,7 +17,7 @@ namespace actions {
 namespace {
 
 // Returns the version that a member runs if the target is newer, or else an empty string. A downgrade is
-// not tested, because the way back must stay open, and a difference may be its very purpose.
+// not tested, because it must always be possible, and a difference may be its very purpose.
 std::string older_version_of(const plan::Plan& plan,
                              const cluster::Snapshot& now,
                              const plan::Node& node) {

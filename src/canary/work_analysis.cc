@@ -16,8 +16,7 @@ const findings::Kind kWorkStuck(
          "one. The run pauses, with that work on an old server. natsctl does not roll back by "
          "itself, because an application can also hang for reasons of its own."
          "\n\nThe log of the updated server may show the cause, such as a permission that no "
-         "longer "
-         "matches. Fix it and resume, or roll back."});
+         "longer matches. Fix it and resume, or roll back."});
 
 namespace {
 

@@ -20,7 +20,7 @@ struct Report {
   std::size_t compared = 0;  // runs of operations that had the same results
   // At most one for each operation, the most basic first. The test ends after a few.
   std::vector<Difference> differences = {};
-  std::vector<std::string> unsupported = {};  // operations that the running version lacks
+  std::vector<std::string> unsupported = {};  // not in the running version
   std::vector<std::string> undecided = {};    // operations that could not be compared
   std::string crash = {};                     // how a server exited because of the target
   std::string obstacle = {};                  // why nothing was tested

@@ -23,8 +23,7 @@ const findings::Kind kTargetDiffers(
      .why = "Applications that depend on this operation may break, possibly without an error.",
      .explanation =
          "Before the first server stops, natsctl runs the same client operations on test servers "
-         "of "
-         "the running version and of the target. The target's result was different three times, "
+         "of the running version and of the target. The target's result was different three times, "
          "while that of the running version stayed the same. This is a bug in the target, or an "
          "intended change that is newer than natsctl's catalog. Read the release notes. If your "
          "applications do not depend on the operation, accept the risk for it."});
@@ -56,8 +55,7 @@ std::string describe_exit(const platform::TestServerExit& ended) {
 }
 
 bool has_stack_trace(const platform::TestServerExit& exit) {
-  return std::ranges::any_of(base::split(exit.output, '\n'), platform::begins_stack_trace) &&
-         !blames_environment(exit.output);
+  return std::ranges::any_of(base::split(exit.output, '\n'), platform::begins_stack_trace);
 }
 
 struct Attempt {

@@ -28,12 +28,10 @@ const findings::Kind kMqttStuck(
      .why = "Reloading the other servers would stop their MQTT sessions too.",
      .explanation =
          "After a reload, all active MQTT sessions of a server made no progress for a minute, "
-         "while "
-         "messages were waiting. A session lives in the server process, and a second reload does "
-         "not "
-         "reset it. natsctl therefore restores the previous files and restarts that server, so "
-         "that "
-         "the devices reconnect.\n\nIf the new config is correct, apply it with a restart."});
+         "while messages were waiting. A session lives in the server process, and a second reload "
+         "does not reset it. natsctl therefore restores the previous files and restarts that "
+         "server, so that the devices reconnect."
+         "\n\nIf the new config is correct, apply it with a restart."});
 
 // How long to wait for the effect of moving leaders, before any client is disconnected. The clients of a
 // pull consumer are only guessed, so they first get the time to notice their missing heartbeats.
