@@ -274,6 +274,11 @@ void Json::set(std::string_view key, Json value) {
   fields.emplace_back(std::string(key), std::move(value));
 }
 
+void Json::merge(const Json& other) {
+  for (const auto& [key, value] : other.fields())
+    set(key, value);
+}
+
 void Json::push(Json value) {
   if (is_null()) value_ = Array{};
   std::get<Array>(value_).push_back(std::move(value));

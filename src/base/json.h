@@ -105,6 +105,7 @@ class Json {
 
   // These turn a null value into an object or an array.
   void set(std::string_view key, Json value);  // replaces an existing field
+  void merge(const Json& other);               // sets each field of `other`
   void push(Json value);
 
   std::string dump() const;         // a single line without spaces

@@ -2,6 +2,7 @@
 #include "commands/history.h"
 
 #include "base/printable.h"
+#include "base/text.h"
 #include "commands/settings.h"
 #include "commands/web_page.h"
 #include "output/console.h"
@@ -74,9 +75,7 @@ base::Json json_of_run(const ListedRun& listed) {
   auto json = base::Json::object({{"run", listed.run}, {"text", listed.result}});
   if (!listed.state) return json;
   const auto& state = *listed.state;
-  const auto change = to_json(run::change_of(state));
-  for (const auto& [key, value] : change.fields())
-    json.set(key, value);
+  json.merge(to_json(run::change_of(state)));
   json.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   json.set("steps", std::uint64_t{state.steps.list.size()});
   json.set("steps_left", std::uint64_t{state.remaining_steps().size()});

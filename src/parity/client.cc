@@ -41,8 +41,7 @@ bool Client::log_in(const base::Json& fields) {
   if (!read_until(transcript_.deadline(), [&] { return !info_.is_null(); })) report_failure();
   auto connect = base::Json::object(
       {{"verbose", false}, {"protocol", 1}, {"headers", true}, {"no_responders", true}});
-  for (const auto& [key, value] : fields.fields())
-    connect.set(key, value);
+  connect.merge(fields);
   send(fmt::format("CONNECT {}\r\n", connect.dump()));
   if (!flush()) return false;
   send(fmt::format("SUB {}.> {}\r\n", inbox_, kInboxSubscription));

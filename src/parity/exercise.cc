@@ -83,11 +83,10 @@ Client& Exercise::connect(int server,
   auto& client = clients_.emplace_back(
       *this, dial(server, listener), fmt::format("_INBOX.{}.{}", id(), clients_.size()));
   auto all = base::Json::object({{"user", user}, {"pass", cluster_.password()}});
-  for (const auto& [key, value] : fields.fields())
-    all.set(key, value);
+  all.merge(fields);
   // A client with its own password is meant to be rejected.
   if (!client.log_in(all) && fields.find("pass") == nullptr)
-    fail("login rejected: " + base::join(client.take_errors(), ", "));
+    fail("authentication failed: " + base::join(client.take_errors(), ", "));
   return client;
 }
 

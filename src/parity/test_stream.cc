@@ -17,8 +17,7 @@ namespace {
 using base::Json;
 
 Json merged(Json base, const Json& changes) {
-  for (const auto& [key, value] : changes.fields())
-    base.set(key, value);
+  base.merge(changes);
   return base;
 }
 

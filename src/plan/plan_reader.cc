@@ -250,9 +250,7 @@ base::Json plan_schema() {
       base::Json::object({{"$schema", "https://json-schema.org/draft/2020-12/schema"},
                           {"title", "natsctl ClusterPlan"},
                           {"description", "Desired state of a NATS cluster, for natsctl upgrade"}});
-  const auto map = map_schema(plan_map());
-  for (const auto& [key, value] : map.fields())
-    schema.set(key, value);
+  schema.merge(map_schema(plan_map()));
   schema.set("patternProperties", base::Json::object({{"^x-", base::Json::object()}}));
   auto alternatives = base::Json::array();
   for (const std::string key : {"discover", "nodes"})

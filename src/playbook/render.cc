@@ -128,9 +128,7 @@ base::Json to_json(const plan::Plan& plan, const Preview& preview) {
   auto json = base::Json::object({{"cluster", plan.cluster},
                                   {"release", plan.release.version},
                                   {"playbook", plan.policy.playbook}});
-  const auto steps = to_json(preview.steps);
-  for (const auto& [key, value] : steps.fields())
-    json.set(key, value);
+  json.merge(to_json(preview.steps));
   json.set("forecast", to_json(preview.forecast));
   if (const auto& replication = preview.forecast.replication; !replication.empty()) {
     json.set("keep_online",

@@ -47,6 +47,13 @@ TEST_SUITE("base: JSON") {
     CHECK(json.dump() == R"({"a":3,"b":2})");
   }
 
+  TEST_CASE("merging replaces the fields that exist, and appends the others") {
+    auto json = Json::object({{"a", 1}, {"b", 2}});
+    json.merge(Json::object({{"c", 3}, {"a", 4}}));
+    json.merge(Json());
+    CHECK(json.dump() == R"({"a":4,"b":2,"c":3})");
+  }
+
   TEST_CASE("null becomes an object or an array when it is filled") {
     Json object;
     object.set("a", 1);
