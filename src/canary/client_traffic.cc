@@ -3,7 +3,6 @@
 
 #include "clients/client_balance.h"
 #include "cluster/client_library.h"
-#include "nats/protocol.h"
 
 #include <algorithm>
 #include <utility>
@@ -29,10 +28,6 @@ constexpr auto kMaxPauseOfPublisher = std::chrono::seconds(6);
 // The default heartbeats and pull timeouts of client libraries are at least this far apart.
 constexpr auto kMinHeartbeatInterval = std::chrono::seconds(4);
 constexpr auto kMaxPauseOfReader = std::chrono::seconds(2);
-
-std::string account_of(const nats::ConnInfo& client) {
-  return client.account.empty() ? nats::kGlobalAccount : client.account;
-}
 
 bool is_inbox(const nats::SubInfo& subscription) {
   return subscription.subject.starts_with("_INBOX");
@@ -121,13 +116,13 @@ ClientTraffic::Counts ClientTraffic::count(const clients::Connection& connection
   const bool gets_deliveries = may_consume && gets_more_than_heartbeats(client);
   evidence.has_traffic |=
       (has_received && (has_own_messages || gets_deliveries)) || (has_sent && !may_consume);
-  if (may_consume) evidence.consuming_accounts.insert(account_of(client));
+  if (may_consume) evidence.consuming_accounts.insert(nats::account_of(client));
   return counts;
 }
 
 void ClientTraffic::note_publishes(const nats::ConnInfo& client, std::int64_t count) {
   if (!listed_ || count == 0) return;
-  auto& sender = senders_[account_of(client)][cluster::application_name(client)];
+  auto& sender = senders_[nats::account_of(client)][cluster::application_name(client)];
   sender.total += static_cast<std::uint64_t>(count);
   if (sender.last != *listed_) sender.before_last = std::exchange(sender.last, *listed_);
 }
@@ -137,7 +132,7 @@ void ClientTraffic::count_subscription(const clients::Connection& connection,
                                        std::int64_t received,
                                        const Listing& listing) {
   const auto& [node, client] = connection;
-  const auto account = account_of(client);
+  const auto account = nats::account_of(client);
   const auto application = cluster::application_name(client);
   const auto key = account + " " + info.subject +
                    (info.qgroup.empty() ? " of " + application : " in " + info.qgroup);
@@ -227,7 +222,7 @@ clients::Connections ClientTraffic::find_clients(const Work& work,
   const auto is_involved = [&](const clients::Connection& connection) {
     const auto& [node, client] = connection;
     const auto counts = connections_.find({node, client.cid, client.start});
-    if (counts == connections_.end() || account_of(client) != work.account) return false;
+    if (counts == connections_.end() || nats::account_of(client) != work.account) return false;
     const bool is_sending = counts->second.last_sent > progress.seen() - progress.waited();
     if (work.type == Work::Type::subscription)
       return subscribes_to(client, work.subject) || (backlog == Backlog::silent && is_sending);

@@ -374,7 +374,7 @@ void add_lost_clients(ConfigChanges& changes,
     const auto next = with_new_password.contains(client.authorized_user)
                           ? std::nullopt
                           : config::next_account(client, *auth_settings);
-    if (next == config::account_of(client)) continue;
+    if (next == nats::account_of(client)) continue;
     (next ? moved : rejected).push_back(cluster::instance_name(client));
   }
   for (auto* names : {&rejected, &moved}) {

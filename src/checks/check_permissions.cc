@@ -67,7 +67,7 @@ void add_revocations(std::map<std::string, Revocation>& by_user,
     auto& lost = by_user[user];
     lost.clients.insert(cluster::instance_name(client));
     add_denied_subscriptions(lost, client, next.at(user).subscribe);
-    const auto own = streams.find(config::account_of(client));
+    const auto own = streams.find(nats::account_of(client));
     if (compared.insert(user).second && own != streams.end())
       add_denied_streams(lost, own->second, current[user].publish, next.at(user).publish);
   }

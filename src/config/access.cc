@@ -204,10 +204,6 @@ bool uses_client_auth(const nats::ConnInfo& client, const ServerConfig& config) 
          client.subscriptions > 0 || client.in_msgs > 0;
 }
 
-std::string account_of(const nats::ConnInfo& client) {
-  return client.account.empty() ? nats::kGlobalAccount : client.account;
-}
-
 std::optional<std::string> next_account(const nats::ConnInfo& client,
                                         const AuthSettings& auth_settings) {
   if (!auth_settings.needed) return nats::kGlobalAccount;

@@ -29,8 +29,6 @@ std::vector<std::string> protected_by_secrets(const ServerConfig& config);
 // balancer health check), or if its listener has separate authentication settings.
 bool uses_client_auth(const nats::ConnInfo& client, const ServerConfig& config);
 
-std::string account_of(const nats::ConnInfo& client);
-
 // Returns the account that a connected client would be placed in under these settings, or nullopt
 // if the client would be rejected.
 std::optional<std::string> next_account(const nats::ConnInfo& client,

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "nats/json_fields.h"
 #include "nats/permission_fields.h"
+#include "nats/protocol.h"
 #include "nats/version.h"
 
 namespace nats {
@@ -329,6 +330,10 @@ base::Result<Subsz> Subsz::from_json(const Json& json) {
 
 base::Result<Healthz> Healthz::from_json(const Json& json) {
   return parse_response<Healthz>(json, "/healthz", "status");
+}
+
+std::string account_of(const ConnInfo& client) {
+  return client.account.empty() ? kGlobalAccount : client.account;
 }
 
 }  // namespace nats

@@ -183,6 +183,9 @@ struct ConnInfo {
   base::Json to_json() const;
 };
 
+// Monitoring omits the name of the default account.
+std::string account_of(const ConnInfo& client);
+
 struct Connz {
   std::string server_id = {};
   base::WallTime now{};

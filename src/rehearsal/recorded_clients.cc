@@ -51,10 +51,10 @@ std::vector<nats::ConnInfo> summarize_clients(const std::vector<nats::ConnInfo>&
   std::map<std::tuple<std::string, std::string, std::string>, ConnectedUser> users;
   for (const auto& client : clients) {
     if (cluster::is_natsctl_client(client) || !config::uses_client_auth(client, config) ||
-        config::next_account(client, *auth) != config::account_of(client))
+        config::next_account(client, *auth) != nats::account_of(client))
       continue;
     const auto name = auth->accounts.contains(client.authorized_user) ? client.authorized_user : "";
-    auto& user = users[{config::account_of(client), name, client.type}];
+    auto& user = users[{nats::account_of(client), name, client.type}];
     if (!client.name.empty()) user.applications.insert(cluster::application_name(client));
     for (const auto& subscription : client.subscriptions_list_detail) {
       const auto subject = without_generated_tokens(subscription.subject);
