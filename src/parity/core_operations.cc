@@ -220,7 +220,7 @@ void server_info(Exercise& test) {
 void permissions(Exercise& test) {
   const auto server = test.layout().sender;
   auto& intruder = test.connect(server, kAppUser, Json::object({{"pass", "wrong"}}));
-  test.record("login with a wrong password", intruder.take_errors());
+  test.record("authentication with a wrong password", intruder.take_errors());
 
   auto& limited = test.connect(server, kLimitedUser);
   auto& other = test.receiver();

@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "findings/acceptances.h"
 #include "findings/not_checked.h"
 #include "platform/exit_evidence.h"
 
@@ -96,6 +97,11 @@ Attempt attempt_test(platform::TestServers& servers, const Request& request) {
 }
 
 }  // namespace
+
+bool is_target_risk(const std::string& risk) {
+  const auto id = findings::id_of(risk);
+  return id == kTargetDiffers.id || id == kTargetCrashed.id;
+}
 
 Report test_target(platform::TestServers& servers, const Request& request) {
   auto first = attempt_test(servers, request);

@@ -13,6 +13,9 @@ namespace parity {
 extern const findings::Kind kTargetDiffers;
 extern const findings::Kind kTargetCrashed;
 
+// Returns whether a risk, given as "ID" or "ID:SUBJECT", is one of these two.
+bool is_target_risk(const std::string& risk);
+
 // Starts the servers, compares them, and stops them, even if the thread's WaitContext is canceled.
 Report test_target(platform::TestServers& servers, const Request& request);
 

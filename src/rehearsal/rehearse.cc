@@ -612,10 +612,7 @@ commands::RehearsalResult summarize(const Verdict& verdict, const commands::Revi
   }
 
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
-  const bool blames_target = std::ranges::any_of(state.ending.risks, [](const std::string& entry) {
-    return findings::id_of(entry) == parity::kTargetDiffers.id ||
-           entry == parity::kTargetCrashed.id;
-  });
+  const bool blames_target = std::ranges::any_of(state.ending.risks, parity::is_target_risk);
   if ((verdict.run.exit_code() <= run::kPaused && !blames_target) ||
       verdict.run.reason == run::Reason::not_rehearsed)
     return not_rehearsed(cause.empty() ? "the sandbox upgrade did not start" : cause);

@@ -190,14 +190,10 @@ bool is_needed_for_quorum(Execution& run,
 }  // namespace
 
 bool is_target_rejected(const RunState& state, const Failure& failure) {
-  const auto is_of_target = [](const std::string& risk) {
-    const auto id = findings::id_of(risk);
-    return id == parity::kTargetDiffers.id || id == parity::kTargetCrashed.id;
-  };
   const auto is_untouched = [&](const std::string& node) {
     return state.phase_of(node) == NodePhase::pending;
   };
-  return std::ranges::any_of(failure.error.risks, is_of_target) && !state.predecessor &&
+  return std::ranges::any_of(failure.error.risks, parity::is_target_risk) && !state.predecessor &&
          std::ranges::all_of(playbook::members_of(state.steps), is_untouched);
 }
 
