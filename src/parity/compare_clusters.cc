@@ -136,8 +136,11 @@ class ClusterComparison {
   }
 
   bool is_over() {
+    const auto enough = request_.suspects.empty()
+                            ? kEnoughDifferences
+                            : std::min(kEnoughDifferences, request_.suspects.size());
     const std::lock_guard lock(mutex_);
-    return different_.size() >= kEnoughDifferences || !base::check_canceled() ||
+    return different_.size() >= enough || !base::check_canceled() ||
            base::current_clock().now() - started_ > kTestTimeout;
   }
 
@@ -192,7 +195,8 @@ class ClusterComparison {
     job.difference.operation = operation.name;
     job.difference.where = operation.variant.empty() ? job.layout.text : operation.variant;
     const std::lock_guard lock(mutex_);
-    if (!std::ranges::contains(request_.accepted, operation.name))
+    if (request_.suspects.empty() ? !std::ranges::contains(request_.accepted, operation.name)
+                                  : std::ranges::contains(request_.suspects, operation.name))
       different_.insert(operation.name);
   }
 

@@ -14,6 +14,7 @@ struct Request {
   platform::TestReleases releases;
   Usage usage;
   std::vector<std::string> accepted = {};  // operations whose differences do not end the test early
+  std::vector<std::string> suspects = {};  // if there are any, only their differences end it early
 };
 
 struct Report {

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -25,9 +26,10 @@ const findings::Kind kTargetDiffers(
      .explanation =
          "Before the first server stops, natsctl runs the same client operations on test servers "
          "of the running version and of the target. The target's result was different three times, "
-         "while that of the running version stayed the same. This is a bug in the target, or an "
-         "intended change that is newer than natsctl's catalog. Read the release notes. If your "
-         "applications do not depend on the operation, accept the risk for it."});
+         "while that of the running version stayed the same, and new servers did not refute that. "
+         "This is a bug in the target, or an intended change that is newer than natsctl's catalog. "
+         "Read the release notes. If your applications do not depend on the operation, accept the "
+         "risk for it."});
 
 const findings::Kind kTargetCrashed(
     {.id = "target-crashed",
@@ -59,6 +61,10 @@ bool has_stack_trace(const platform::TestServerExit& exit) {
   return std::ranges::any_of(base::split(exit.output, '\n'), platform::begins_stack_trace);
 }
 
+bool is_about_startup(const Difference& difference) {
+  return difference.operation.ends_with("startup");
+}
+
 struct Attempt {
   Report report;
   bool is_final = true;  // otherwise, its cause may be chance
@@ -80,9 +86,7 @@ Attempt attempt_test(platform::TestServers& servers, const Request& request) {
     return servers.stop();
   }();
   if (!exits || exits->empty()) {
-    const bool has_started = std::ranges::none_of(report.differences, [](const Difference& one) {
-      return one.operation.ends_with("startup");
-    });
+    const bool has_started = std::ranges::none_of(report.differences, is_about_startup);
     return {std::move(report), has_started};
   }
 
@@ -96,6 +100,32 @@ Attempt attempt_test(platform::TestServers& servers, const Request& request) {
           traced != exits->end()};
 }
 
+// Tries again if the servers do not start, or exit for no clear reason.
+Report test_on_new_servers(platform::TestServers& servers, const Request& request) {
+  auto first = attempt_test(servers, request);
+  if (first.is_final || !base::check_canceled()) return std::move(first.report);
+  auto second = attempt_test(servers, request);
+  if (second.is_final || first.report.obstacle.empty() || !second.report.obstacle.empty())
+    return std::move(second.report);
+  return attempt_test(servers, request).report;  // the target has failed only once so far
+}
+
+bool has_result(const Report& report, const Difference& earlier) {
+  return report.obstacle.empty() && !std::ranges::contains(report.undecided, earlier.operation);
+}
+
+// Removes and returns the differences that still have to be confirmed.
+std::vector<Difference> take_first_seen(std::vector<Difference>& differences,
+                                        const Request& request) {
+  const auto rest = std::ranges::stable_partition(differences, [&](const Difference& one) {
+    return is_about_startup(one) || std::ranges::contains(request.accepted, one.operation) ||
+           std::ranges::contains(request.suspects, one.operation);
+  });
+  auto taken = std::ranges::to<std::vector>(rest);
+  differences.erase(rest.begin(), rest.end());
+  return taken;
+}
+
 }  // namespace
 
 bool is_target_risk(const std::string& risk) {
@@ -103,13 +133,32 @@ bool is_target_risk(const std::string& risk) {
   return id == kTargetDiffers.id || id == kTargetCrashed.id;
 }
 
+// On a starved host, one cluster can be unwell for many seconds, and fail an operation three times in a
+// row. A difference therefore has to recur on new servers. It also stands if those give no result.
 Report test_target(platform::TestServers& servers, const Request& request) {
-  auto first = attempt_test(servers, request);
-  if (first.is_final || !base::check_canceled()) return std::move(first.report);
-  auto second = attempt_test(servers, request);
-  if (second.is_final || first.report.obstacle.empty() || !second.report.obstacle.empty())
-    return std::move(second.report);
-  return attempt_test(servers, request).report;  // the target has failed only once so far
+  constexpr int kMaxRounds = 3;
+  const auto is_accepted = [&](const Difference& one) {
+    return std::ranges::contains(request.accepted, one.operation);
+  };
+  auto repeated = request;
+  std::vector<Difference> unrefuted;
+  for (int round = 1;; ++round) {
+    auto report = test_on_new_servers(servers, repeated);
+    std::erase_if(unrefuted, [&](const Difference& one) { return has_result(report, one); });
+    const auto first_seen = take_first_seen(report.differences, repeated);
+    if (!report.crash.empty() || !std::ranges::all_of(report.differences, is_accepted) ||
+        (first_seen.empty() && unrefuted.empty()))
+      return report;
+
+    const auto names = first_seen | std::views::transform(&Difference::operation);
+    if (round == kMaxRounds || !base::check_canceled()) {
+      report.differences.append_range(unrefuted);
+      report.undecided.append_range(names);
+      return report;
+    }
+    unrefuted.append_range(first_seen);
+    repeated.suspects.append_range(names);
+  }
 }
 
 std::function<Report()> prepare_test(platform::Executor& executor,

@@ -28,6 +28,7 @@ class EditedServers final : public platform::TestServers {
   std::string host() const override { return servers_->host(); }
 
   base::Result<void> start(const std::vector<platform::TestServer>& servers) override {
+    before_start(++starts);
     auto edited = servers;
     for (auto& server : edited) {
       if (!server.runs_target || from.empty()) continue;
@@ -51,6 +52,8 @@ class EditedServers final : public platform::TestServers {
   const platform::TestReleases releases;
   std::string from;
   std::string to;
+  std::function<void(int)> before_start = [](int) {};  // gets the number of the start, from 1
+  int starts = 0;
   std::atomic<int> last_port = 0;
 
  private:
@@ -95,6 +98,48 @@ TEST_SUITE("parity: test of the target") {
     CHECK(findings::entry_for(found.front()) == "target-differs:mappings");
     CHECK(found.front().what.contains("on to.b.a"));
     CHECK(found.front().what.contains("on to.a.b"));
+  }
+
+  TEST_CASE("a difference counts only if new servers do not refute it") {
+    EditedServers servers(Release::broker(), Release::broker_next());
+    const auto break_mappings = [&] {
+      servers.from = "to.$1.$3.$2";
+      servers.to = "to.$1.$2.$3";
+    };
+    const auto break_permissions = [&] {
+      servers.from = R"(deny: "*.open.secret")";
+      servers.to = R"(deny: "*.open.other")";
+    };
+    std::vector<std::string> expected;
+    SUBCASE("only the first servers have it") {
+      servers.before_start = [&](int start) {
+        start == 1 ? break_mappings() : servers.from.clear();
+      };
+    }
+    SUBCASE("later servers have another one") {
+      servers.before_start = [&](int start) {
+        start == 1 ? break_mappings() : break_permissions();
+      };
+      expected = {"permissions"};
+    }
+    SUBCASE("later servers cannot start") {
+      servers.before_start = [&](int start) {
+        if (start == 1) return break_mappings();
+        servers.from = "system_account: SYS";
+        servers.to = "include missing.conf";
+      };
+      expected = {"mappings"};
+    }
+    SUBCASE("the operator has accepted it") {
+      break_mappings();
+      CHECK(parity::test_target(servers, {servers.releases, {}, {"mappings"}}).differences.size() ==
+            1);
+      CHECK(servers.starts == 1);
+      return;
+    }
+    const auto report = servers.test({});
+    CHECK(std::ranges::equal(report.differences, expected, {}, &parity::Difference::operation));
+    CHECK(servers.starts > 1);
   }
 
   TEST_CASE("a target that exits is a crash, unless it blames its host") {
