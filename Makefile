@@ -35,11 +35,12 @@ test: build/build.ninja ## Run unit, scenario, broker and smoke tests
 	@tests/support/get-promtool
 	@$(CTEST) $(PARALLEL) -L 'unit|scenario|broker|fuzz|smoke' -LE system
 
+# These tests keep a processor busier, so fewer run at once. With a deadline, a random order gives each test its turn.
 test-system: build/build.ninja ## Run natsctl against real local servers
 	@$(BUILD) system_programs
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
-	@$(CTEST) $(PARALLEL) -L system -E '_tests:slow: '
+	@$(CTEST) -j $$((2 * $$(nproc))) $(if $(NATSCTL_TEST_DEADLINE),--schedule-random) -L system -E '_tests:slow: '
 
 test-lab: build/build.ninja ## ... against systemd hosts behind ssh (root)
 	@$(BUILD) lab_programs kill_at

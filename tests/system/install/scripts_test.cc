@@ -54,6 +54,18 @@ TEST_SUITE("install: scripts") {
     CHECK_FALSE(is_forgiven(setup, "add_test(other /missing-program)"));
   }
 
+  TEST_CASE_FIXTURE(ScriptFixture, "a test is skipped only if its deadline has passed") {
+    const auto run_with = [&](const std::string& deadline) {
+      succeeds("NATSCTL_TEST_DEADLINE=" + deadline +
+               " /proc/$PPID/exe -tc='CI retries a test only*' || echo \"exit $?\"");
+    };
+    run_with("$((EPOCHSECONDS + 600))");
+    CHECK(has("1 passed"));
+    run_with("$EPOCHSECONDS");
+    CHECK(has("exit 77"));
+    CHECK_FALSE(has("passed |"));
+  }
+
   TEST_CASE_FIXTURE(ScriptFixture, "without apt, install-packages lists all missing dependencies") {
     CHECK_FALSE(succeeds(R"(ln -s $(type -P bash dirname id sed cmake g++) bin
         PATH=$PWD/bin "$PROJECT/.ci/install-packages" build)"));
