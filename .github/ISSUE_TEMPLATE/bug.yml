@@ -30,7 +30,7 @@ body:
     id: servers
     attributes:
       label: nats-server versions
-      placeholder: 2.12.15 to 2.14.5
+      placeholder: 2.14.11 to 2.15.4
     validations: { required: true }
   - type: dropdown
     id: platform

@@ -16,9 +16,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: tests, run: .ci/repeat make test }
-          - { name: system, run: .ci/repeat make test-system }
-          - { name: slow, run: make test-long SUITE=slow }
+          - { name: tests, run: .ci/repeat make test, servers: latest }
+          - { name: system, run: .ci/repeat make test-system, servers: latest }
+          - { name: slow, run: make test-long SUITE=slow, servers: latest }
           - { name: hosts, run: .ci/repeat make test-lab }
           - { name: containers, run: .ci/repeat make test-containers }
           - { name: asan, run: make sanitize SUITE=asan }
@@ -36,7 +36,7 @@ jobs:
       - name: Install Git and make
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git make
+          apt-get install -y --no-install-recommends ca-certificates curl git make
           git config --system --add safe.directory '*'
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with: { persist-credentials: false }
@@ -46,6 +46,8 @@ jobs:
           key: ${{ matrix.name }}-${{ github.sha }}
           restore-keys: ${{ matrix.name }}-
       - uses: ./.github/actions/toolchain
+      - if: matrix.servers == 'latest'
+        run: tests/support/get-nats-servers && tests/support/get-nats-servers --latest
       - run: ${{ matrix.run }}
   # The runners have version 2 of the control groups, so these tests use kind, which is installed there.
   kubernetes:

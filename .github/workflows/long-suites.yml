@@ -30,8 +30,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with: { persist-credentials: false }
       - uses: ./.github/actions/toolchain
-      - name: Download every series of nats-server, so that no suite skips one
-        run: tests/support/get-nats-servers 2.9 2.10 2.11 2.12 2.14 2.15
+      - name: Download the latest patch of every series of nats-server, so that no suite skips one
+        run: tests/support/get-nats-servers && tests/support/get-nats-servers --latest
       - run: make test-long SUITE=${{ matrix.suite }} ${{ matrix.variables }}
   catalog:
     runs-on: ubuntu-24.04

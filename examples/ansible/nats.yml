@@ -1,5 +1,5 @@
 # Ansible defines the version and config for the servers in the `nats` group, and natsctl rolls them out safely.
-#   ansible-playbook -i inventory -e nats_version=2.14.7 -e nats_template=nats-server.conf.j2 nats.yml
+#   ansible-playbook -i inventory -e nats_version=2.15.4 -e nats_template=nats-server.conf.j2 nats.yml
 - name: NATS servers
   hosts: nats
   gather_facts: false

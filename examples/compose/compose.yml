@@ -9,19 +9,19 @@ x-nats: &nats
 services:
   nats-a:
     <<: *nats
-    image: nats:2.12.15
+    image: nats:2.14.11
     ports: [ '4222:4222', '127.0.0.1:8222:8222' ]
     volumes: [ './a.conf:/etc/nats/nats.conf:ro' ]
     networks: { default: { ipv4_address: 172.20.0.11 } }
   nats-b:
     <<: *nats
-    image: nats:2.12.15
+    image: nats:2.14.11
     ports: [ '4223:4222', '127.0.0.1:8223:8222' ]
     volumes: [ './b.conf:/etc/nats/nats.conf:ro' ]
     networks: { default: { ipv4_address: 172.20.0.12 } }
   nats-c:
     <<: *nats
-    image: nats:2.12.15
+    image: nats:2.14.11
     ports: [ '4224:4222', '127.0.0.1:8224:8222' ]
     volumes: [ './c.conf:/etc/nats/nats.conf:ro' ]
     networks: { default: { ipv4_address: 172.20.0.13 } }

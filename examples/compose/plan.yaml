@@ -1,11 +1,11 @@
-# The three containers in ./compose.yml. `natsctl discover --compose shop --to 2.14.5 --image nats:2.14.5` generates a similar
+# The three containers in ./compose.yml. `natsctl discover --compose shop --to 2.15.4 --image nats:2.15.4` generates a similar
 # plan. Run natsctl on the container host, with access to the engine's socket.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: shop
 release:
-  version: 2.14.5
-  image: nats:2.14.5                   # by digest: nats@sha256:…
+  version: 2.15.4
+  image: nats:2.15.4                   # by digest: nats@sha256:…
 defaults:
   config: /etc/nats/nats.conf          # in the container
   executor: { type: docker }           # or podman

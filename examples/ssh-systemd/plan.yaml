@@ -4,7 +4,7 @@ apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: orders
 release:
-  version: 2.14.5                      # installed with apt if available, otherwise downloaded locally and copied
+  version: 2.15.4                      # installed with apt if available, otherwise downloaded locally and copied
 defaults:
   config: /etc/nats-server.conf        # on the host
   executor:

@@ -1,11 +1,11 @@
 # The official Helm chart, installed as release "nats" in the shop namespace. `natsctl discover --statefulset nats
-# --namespace shop --to 2.14.5` generates a plan like this one.
+# --namespace shop --to 2.15.4` generates a plan like this one.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: nats
 release:
-  version: 2.14.5
-  image: nats:2.14.5-alpine            # by digest: nats@sha256:…
+  version: 2.15.4
+  image: nats:2.15.4-alpine            # by digest: nats@sha256:…
 defaults:
   config: /etc/nats-config/nats.conf   # in the Pod
   pid_file: /var/run/nats/nats.pid

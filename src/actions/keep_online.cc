@@ -13,6 +13,7 @@
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/scaling_budget.h"
+#include "cluster/scaling_facts.h"
 #include "config/group_limits.h"
 
 #include <algorithm>
@@ -201,7 +202,7 @@ Result<Failures> scale_recorded(Context& context,
 
 Result<Failures> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
-  if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
+  if (auto obstacle = rules::find_scaling_obstacle(cluster::scaling_in(now)); !obstacle.empty()) {
     context.add_note("no replicas were added: " + obstacle);
     return Failures();
   }

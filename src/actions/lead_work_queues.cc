@@ -5,7 +5,7 @@
 #include "cluster/io/leaders.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -25,7 +25,8 @@ using LeaderByKey = std::map<std::string, std::string>;
 
 bool is_upgraded(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);
-  return sample && sample->varz && rules::kLeaderOrdersRemovals.is_in(sample->varz->version);
+  return sample && sample->varz &&
+         rules::Behavior("leader-orders-removals").is_in(sample->varz->version);
 }
 
 // Returns the step's node or, if that was rolled back, another upgraded replica of the stream,

@@ -10,6 +10,7 @@
 #include "cluster/temp_node_access.h"
 #include "playbook/drain_policy.h"
 #include "playbook/playbook.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <functional>
@@ -77,7 +78,8 @@ class Rebalance {
     for (const auto* node : context_.plan.nodes_of_cluster(cluster_)) {
       const auto* sample = now.find(node->name);
       if (sample && sample->varz && !playbook::can_disconnect_clients(sample->varz->version))
-        return Error(ErrorCode::refused, "servers before 2.10 cannot move individual clients");
+        return Error(ErrorCode::refused,
+                     rules::with_releases("only {kick-request} can move individual clients"));
     }
     if (context_.poller.system()) return {};
     return Error(ErrorCode::not_found, "natsctl has no access to the system account");

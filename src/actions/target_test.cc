@@ -2,6 +2,8 @@
 #include "actions/target_test.h"
 
 #include "base/log.h"
+#include "checks/feature_flags.h"
+#include "config/read_config.h"
 #include "findings/acceptances.h"
 #include "nats/version.h"
 #include "parity/test_target.h"
@@ -51,6 +53,31 @@ std::vector<std::string> accepted_operations(const findings::Acceptances& accept
   return names;
 }
 
+// Notes the feature flags that change with the target, and returns what that would break.
+findings::Findings compare_feature_flags(Context& context, const base::Json& target_varz) {
+  const auto defaults = checks::feature_flags_in(target_varz);
+  findings::Findings found;
+  checks::FeatureFlags all;
+  for (const auto& node : context.plan.nodes) {
+    if (defaults.empty() || !context.plan.is_selected(node.name)) continue;
+    const auto varz = context.poller.request(node.name, cluster::MonitoringEndpoint::varz, {});
+    if (!varz || checks::feature_flags_in(*varz) == defaults) continue;
+    const auto config = config::read_server_config(node);
+    if (!config) continue;
+    const auto changed =
+        checks::find_changed_flags(checks::feature_flags_in(*varz), defaults, *config);
+    all.insert_range(changed);
+    if (found.empty()) found = checks::check_changed_flags(changed, *config);
+  }
+  for (const auto& [name, is_on] : all) {
+    context.add_note(fmt::format("{} turns {} the feature flag {}",
+                                 context.plan.release.version,
+                                 is_on ? "on" : "off",
+                                 name));
+  }
+  return found;
+}
+
 }  // namespace
 
 struct TargetTest::Progress {
@@ -59,7 +86,7 @@ struct TargetTest::Progress {
   std::mutex mutex;       // protects `is_done`
   std::condition_variable_any changed;
   bool is_done = false;
-  bool is_recorded = false;
+  std::optional<findings::Findings> found;  // once they are recorded
   std::optional<base::Thread> thread;
 };
 
@@ -117,15 +144,17 @@ base::Result<void> TargetTest::guard(Context& context) {
   };
   TRY(context.wait_until(wait, has_ended));
   const auto& report = progress_->report;
-  const auto found = parity::findings_of(report, progress_->releases);
-  if (!std::exchange(progress_->is_recorded, true)) {
-    if (!found.empty()) context.run.record_findings(found);
-    if (found.empty() && report.compared > 0) {
+  auto& found = progress_->found;
+  if (!found) {
+    found = parity::findings_of(report, progress_->releases);
+    if (found->empty() && report.compared > 0) {
       context.add_note(fmt::format(
           "{} gave the same results as {} in {} tests", target, running, report.compared));
     }
+    findings::append(*found, compare_feature_flags(context, report.target_varz));
+    if (!found->empty()) context.run.record_findings(*found);
   }
-  return findings::refusal(found, context.plan.policy.accept);
+  return findings::refusal(*found, context.plan.policy.accept);
 }
 
 bool is_untried_target(const plan::Plan& plan,

@@ -25,7 +25,7 @@ const findings::Kind kNotBackedUp(
     {.id = "not-backed-up",
      .severity = findings::Severity::note,
      .why = "The backup will not include this stream.",
-     .explanation = "Servers before 2.15 cannot snapshot memory streams."});
+     .explanation = "Only {memory-snapshots} can snapshot memory streams."});
 
 const findings::Kind kUnusedStreamPolicy(
     {.id = "unused-stream-policy",

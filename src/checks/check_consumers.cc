@@ -2,7 +2,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/cluster_diagnosis.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <fmt/core.h>
 
@@ -10,7 +10,7 @@ namespace checks {
 
 findings::Findings check_consumers_ahead(const Input& input) {
   findings::Findings found;
-  if (!rules::kResetsConsumerAhead.is_in(input.plan.release.version)) return found;
+  if (!rules::Behavior("resets-consumer-ahead").is_in(input.plan.release.version)) return found;
   for (const auto& [consumer, position, last_seq] : cluster::find_consumers_ahead(input.now)) {
     if (consumer.expected_replicas() > 1 || !is_restarted(input, consumer.leader()->node)) continue;
     found.push_back(cluster::kConsumerAhead.at(

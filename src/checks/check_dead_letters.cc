@@ -3,7 +3,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/dead_letters.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -14,11 +14,11 @@ namespace {
 bool restart_deletes_dead_letters(const Input& input, const cluster::RaftGroupView& stream) {
   const bool is_queue = stream.replicas.front().stream->config.retention == "workqueue";
   const auto keeps_them = [&](const cluster::GroupReplica& replica) {
-    const auto& change = rules::kKeepsDeadLetters;
-    const bool is_target_safe = change.is_in(input.plan.release.version);
+    const rules::Behavior keeps("keeps-dead-letters");
+    const bool is_target_safe = keeps.is_in(input.plan.release.version);
     if (!replica.sample->jsz.meta_cluster) return is_queue || is_target_safe;
     const auto& varz = input.now.nodes.at(replica.node).varz;
-    return is_queue && is_target_safe && varz && change.is_in(varz->version);
+    return is_queue && is_target_safe && varz && keeps.is_in(varz->version);
   };
   const auto restarts = [&](const auto& replica) { return is_restarted(input, replica.node); };
   return !std::ranges::all_of(stream.replicas, keeps_them) &&

@@ -6,7 +6,7 @@
 #include "checks/version_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "platform/platform.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <map>
@@ -88,11 +88,11 @@ std::map<std::string, std::vector<std::string>> invalid_requests_in(const std::s
 findings::Findings check_log(const RunningNode& running) {
   constexpr std::size_t kMaxRequests = 2;
   // Both versions behave the same if the config sets the key.
-  if (!rules::kStrictRequests.is_missing_in(running.varz.version) ||
+  if (!rules::Behavior("strict-requests").is_missing_in(running.varz.version) ||
       !cluster::has_jetstream(running.sample) || running.config.jetstream().strict)
     return {};
 
-  const bool logs_requests = rules::kLogsInvalidRequests.is_in(running.varz.version);
+  const bool logs_requests = rules::Behavior("logs-invalid-requests").is_in(running.varz.version);
   const auto log = logs_requests ? read_log(running) : "";
   findings::Findings found;
   for (const auto& [account, requests] : invalid_requests_in(log)) {
@@ -115,7 +115,7 @@ findings::Findings check_log(const RunningNode& running) {
 }  // namespace
 
 findings::Findings check_invalid_requests(const Input& input) {
-  if (!rules::kStrictRequests.is_in(input.plan.release.version)) return {};
+  if (!rules::Behavior("strict-requests").is_in(input.plan.release.version)) return {};
   return check_running_nodes(input, check_log);
 }
 

@@ -4,8 +4,8 @@
 #include "cluster/offline_peers.h"
 #include "cluster/restart_risks.h"
 #include "platform/platform.h"
+#include "rules/catalog.h"
 #include "rules/release_path.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 
@@ -74,7 +74,7 @@ findings::Findings check_recovery_restart(const Input& input) {
   auto facts = version_facts(input.plan, input.now, input.configs);
   if (!platform::uses_pod_template(node))
     std::erase_if(facts.servers, [&](const auto& server) { return server.name != node.name; });
-  findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+  findings::append(found, rules::evaluate_upgrade(rules::catalog(), facts));
   return found;
 }
 

@@ -12,10 +12,11 @@
 #include "cluster/offline_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
+#include "cluster/scaling_facts.h"
 #include "config/group_limits.h"
 #include "platform/platform.h"
 #include "playbook/repair.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <map>
@@ -51,8 +52,9 @@ const findings::Kind kNoBackup(
     {.id = "repair-without-backup",
      .severity = findings::Severity::risk,
      .why = "A single server crash during the repair could lose all of the stream's messages.",
-     .explanation = "A repair briefly scales the stream down to one replica. Servers before 2.15 "
-                    "cannot snapshot memory streams, so there is no backup to fall back on."});
+     .explanation =
+         "A repair briefly scales the stream down to one replica. Only {memory-snapshots} "
+         "can snapshot memory streams, so there is no backup to fall back on."});
 
 const findings::Kind kUnsafeScaling(
     {.id = "unsafe-scaling",
@@ -78,8 +80,8 @@ const findings::Kind kAccountOverLimit(
      .severity = findings::Severity::risk,
      .why = "Every stream in the account would reject new messages.",
      .explanation = "When a peer is removed, its replicas are created again on other servers. "
-                    "Before 2.14.7, the "
-                    "remaining servers also keep counting the removed replicas toward the "
+                    "On {counts-removed-peers}, the remaining servers also keep counting the "
+                    "removed replicas toward the "
                     "account's limit, until "
                     "they restart.\n\nRaise the account's limit first. If you accept the risk "
                     "instead, restart "
@@ -193,7 +195,7 @@ std::string find_repair_obstacle(const Input& input,
                                  const cluster::RaftGroupView& stream,
                                  const std::string& good) {
   if (!stream.replica_on(good)) return "it has no replica on " + good;
-  const auto obstacle = cluster::scaling_obstacle(input.now);
+  const auto obstacle = rules::find_scaling_obstacle(cluster::scaling_in(input.now));
   return obstacle.empty()
              ? placement.reserve(stream, {.count = stream.expected_replicas(), .source = good})
              : obstacle;
@@ -228,7 +230,7 @@ findings::Findings check_streams_to_repair(const Input& input,
   findings::append(found, cluster::to_findings({.unknown = comparison.unknown}));
   const auto groups = cluster::raft_groups(input.now);
   cluster::Placement placement(
-      input.plan, input.now, {}, config::read_group_limits(input.plan, input.now, input.configs));
+      input.plan, input.now, config::read_group_limits(input.plan, input.now, input.configs));
   PlannedAccess access(input);
 
   for (const auto& [key, stream] : groups) {
@@ -259,7 +261,9 @@ findings::Findings check_streams_to_repair(const Input& input,
                     named.empty() ? "The stream" : "The good replica on " + named,
                     base::format_bytes(stream.replica_on(good)->stream->state.bytes))));
     add_repair_risks(found, input, groups, stream, good);
-    if (const auto defect = placement.find_defect(stream, 1); !defect.empty())
+    auto scaling = cluster::scaling_of(stream, input.plan, input.now);
+    scaling.replicas = 1;
+    if (const auto defect = rules::find_scaling_obstacle(scaling); !defect.empty())
       found.push_back(kUnsafeScaling.at(path,
                                         "The repair has to scale the stream, but " + defect + ".",
                                         "Upgrade first, with --accept stream-damaged."));
@@ -308,7 +312,8 @@ findings::Findings check_damage(const Input& input) {
 
 findings::Findings check_account_limits(const Input& input, const std::vector<std::string>& peers) {
   const auto keeps_usage = [](const auto& node) {
-    return node.second.varz && rules::kForgetsRemovedUsage.is_missing_in(node.second.varz->version);
+    return node.second.varz &&
+           rules::Behavior("counts-removed-peers").is_in(node.second.varz->version);
   };
   if (std::ranges::none_of(input.now.nodes, keeps_usage)) return {};
 

@@ -22,9 +22,9 @@
 #include "platform/machine.h"
 #include "platform/platform.h"
 #include "playbook/replacement.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
+#include "rules/catalog.h"
 #include "rules/release_path.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 #include <cstring>
@@ -241,7 +241,7 @@ class ReplacementCheck {
     plan.release.version = version;
     auto facts = version_facts(plan, input_.now, input_.configs);
     facts.rollback = rules::Rollback::none;
-    findings::append(found_, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+    findings::append(found_, rules::evaluate_upgrade(rules::catalog(), facts));
   }
 
   void check_meta_group() {
@@ -266,20 +266,23 @@ class ReplacementCheck {
       refuse(node_->name,
              "Moving streams requires system account access, which natsctl does not have.",
              "Pass credentials with --system-user or --system-creds.");
-    if (mixes_versions(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
+    if (mixes_versions(rules::Behavior("scales-by-desired-state"),
+                       rules::Behavior("scales-by-desired-state")))
       refuse(node_->name,
-             "Stream moves stall when 2.15 runs alongside an older version.",
+             rules::with_releases(
+                 "Stream moves stall when only some servers run {scales-by-desired-state}."),
              "Replace servers within the same minor version, and use natsctl upgrade to move to "
-             "2.15.");
+             "the next one.");
     // A moved stream never elects a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
-    if (mixes_versions(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
-      refuse(node_->name,
-             "Stream moves stall when a version before 2.10.10 runs alongside a newer one.",
-             "First upgrade to the latest 2.10 patch with natsctl upgrade.");
+    if (mixes_versions(rules::Behavior("votes-with-term"), rules::Behavior("ignores-old-votes")))
+      refuse(
+          node_->name,
+          rules::with_releases("Stream moves stall when only some servers run {votes-with-term}."),
+          "First upgrade to the latest 2.10 patch with natsctl upgrade.");
   }
 
-  // Returns whether one JetStream server predates the first change while another has the second.
-  bool mixes_versions(const rules::Change& lacking, const rules::Change& present) const {
+  // Returns whether one JetStream server lacks the first behavior while another has the second.
+  bool mixes_versions(const rules::Behavior& lacking, const rules::Behavior& present) const {
     bool has_older = false;
     bool has_newer = false;
     for (const auto& [name, sample] : input_.now.nodes) {
@@ -369,10 +372,8 @@ class ReplacementCheck {
   const plan::Node* node_;            // the server being removed; nullptr if not found
   const cluster::Sample* old_;        // its sample, if it responds
   const cluster::Sample* successor_;  // the successor's sample, if it responds
-  cluster::Placement placement_{input_.plan,
-                                input_.now,
-                                {},
-                                config::read_group_limits(input_.plan, input_.now, input_.configs)};
+  cluster::Placement placement_{
+      input_.plan, input_.now, config::read_group_limits(input_.plan, input_.now, input_.configs)};
   std::optional<platform::Removal> removal_;
   findings::Findings found_;
 };

@@ -7,7 +7,7 @@
 #include "config/store_key.h"
 #include "nats/version.h"
 #include "platform/platform.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 
 #include <fmt/core.h>
 
@@ -97,7 +97,7 @@ findings::Findings check_previous_key(const RunningNode& running) {
       "Restore the key. See `natsctl explain wrong-store-key` for how to rotate it.";
   // A version newer than the rule catalog may re-encrypt the entire store.
   if (const auto parsed = nats::Version::parse(version);
-      parsed && *parsed > rules::built_in_rules().series.back().last) {
+      parsed && *parsed > rules::catalog().series.back().last) {
     return {kStoreKeyUnverified.at(
         node,
         fmt::format("The store can be decrypted only with prev_key, and natsctl does not know "

@@ -5,6 +5,7 @@
 #include "cluster/restart_risks.h"
 #include "playbook/forecast.h"
 #include "playbook/outage.h"
+#include "rules/scaling.h"
 
 #include <algorithm>
 #include <optional>
@@ -17,11 +18,12 @@ const findings::Kind kStreamCopied(
      .why = "Copying takes time, bandwidth and storage, and can delay the stream's acks.",
      .explanation =
          "If a restart would erase an R1 or R2 stream or consumer, natsctl scales it to three "
-         "replicas, and restores the original replica count at the end. From 2.15, it also does so "
+         "replicas, and restores the original replica count at the end. Except on "
+         "{scaling-can-lose-data}, it also does so "
          "for an outage of more than about five seconds. On a large cluster, it scales only "
          "as many as the servers can afford. --keep-online or policy.jetstream.keep_online selects "
-         "which ones. Before 2.15, an R1 stream can lose messages if its server crashes just after "
-         "it was scaled up.\n\nA replacement moves streams off the old server. A repair rebuilds a "
+         "which ones. On those versions, an R1 stream can lose messages when "
+         "it is scaled up.\n\nA replacement moves streams off the old server. A repair rebuilds a "
          "stream's other replicas from a good one."});
 
 const findings::Kind kShortOutage(
@@ -31,8 +33,8 @@ const findings::Kind kShortOutage(
      .explanation =
          "This stream or consumer has fewer than three replicas, so it is offline while one of its "
          "servers restarts. No stored messages are lost. Either natsctl expects the outage to last "
-         "at most five seconds, so that adding replicas would be no less disruptive, or a server "
-         "is older than 2.15. On those, a crash just after scaling up can lose messages, so the "
+         "at most five seconds, so that adding replicas would be no less disruptive, or the run "
+         "involves {scaling-can-lose-data}. On those, scaling up can lose messages, so the "
          "outage lasts as long as in a manual restart.\n\nIf the server fails to "
          "start, the outage lasts until it has been reverted. Use --keep-online for streams that "
          "cannot afford that."});
@@ -80,7 +82,7 @@ std::string describe_replicas(const cluster::RaftGroupView& group) {
 std::string remedy_for_obstacle(const std::string& obstacle) {
   if (obstacle == cluster::kStaleReadsObstacle)
     return "If stale reads are preferable to downtime, use --accept stale-reads instead.";
-  if (obstacle == cluster::kCrashObstacle)
+  if (obstacle == rules::data_loss_obstacle())
     return "Scale the stream to three replicas. To have that done for the run only, despite the "
            "danger, use --keep-online.";
   if (obstacle == cluster::kBudgetObstacle)
@@ -108,8 +110,8 @@ findings::Finding report_unprotected(const Input& input,
     return !has_short_outage(replica) && input.steps.short_outages.contains(replica.node);
   };
   if (!obstacle && std::ranges::any_of(group.replicas, has_slow_store))
-    obstacle = cluster::kCrashObstacle;
-  if (risk == &cluster::kStreamOffline && (!obstacle || obstacle == cluster::kCrashObstacle) &&
+    obstacle = rules::data_loss_obstacle();
+  if (risk == &cluster::kStreamOffline && (!obstacle || obstacle == rules::data_loss_obstacle()) &&
       std::ranges::all_of(group.replicas, has_short_outage))
     return kShortOutage.at(group.path(), describe_replicas(group));
   if (is_standalone(input, group)) {

@@ -59,6 +59,7 @@ const std::vector<Check>& check_table() {
       {check_release_change, snapshot, {before_run, before_reload}},
       {check_pending_release, live_cluster, {before_run, before_node, before_recovery_restart}},
       {check_versions, snapshot, {before_run, before_rollback}},
+      {check_feature_flags, live_cluster, {before_run, before_reload, before_path}},
       {check_invalid_requests, live_cluster, {before_run, before_path}},
 
       // Configs

@@ -4,8 +4,8 @@
 #include "checks/version_facts.h"
 #include "cluster/raft_groups.h"
 #include "playbook/playbook.h"
+#include "rules/catalog.h"
 #include "rules/evaluate_rules.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 
@@ -60,7 +60,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
       server.version = at->second.version;
   }
 
-  const auto mixed_mesh = rules::built_in_rules().only(rules::Kind::mixed_mesh);
+  const auto mixed_mesh = rules::catalog().only(rules::Kind::mixed_mesh);
   const auto found = rules::evaluate_rules(mixed_mesh, facts);
   facts.assets->clear();
   const auto without_streams = rules::evaluate_rules(mixed_mesh, facts);

@@ -6,7 +6,7 @@
 #include "checks/jetstream_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "findings/not_checked.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <string>
@@ -26,8 +26,9 @@ const findings::Kind kStorageLimit(
          "A server applies its JetStream limits when it starts. Without max_file_store, the limit "
          "is three quarters of the free disk space at that moment, so it shrinks as the disk fills "
          "up, even with JetStream's own data.\n\nA server or an account above its limit rejects "
-         "every message, while all health checks pass. Before 2.12.5, streams that reserve more "
-         "than the limit with max_bytes are not recovered. A standalone server does not start if "
+         "every message, while all health checks pass. Only {recovers-beyond-limit} recover "
+         "streams that reserve more "
+         "than the limit with max_bytes. A standalone server does not start if "
          "the limits of its accounts exceed the server's limit.",
      .source = "nats-server server/jetstream.go (dynJetStreamConfig), server/stream.go "
                "(checkAllLimits), PR 8503"});
@@ -40,7 +41,7 @@ const findings::Kind kStorageOvercommitted(
      .why = "After a restart, this server would be unable to create or update streams.",
      .explanation =
          "The streams' max_bytes reservations exceed the storage limit that will apply after a "
-         "restart. Versions 2.12.5 and later load the existing streams anyway. See `natsctl "
+         "restart. Versions {recovers-beyond-limit} load the existing streams anyway. See `natsctl "
          "explain storage-limit`."});
 
 const findings::Kind kMemoryLimit(
@@ -63,11 +64,11 @@ constexpr std::uint64_t kMinFreeAtStart = 16 * 1024 * 1024;  // for logs of Raft
 constexpr std::uint64_t kMinDataPerIndexByte = 100;
 
 bool recovers_streams_over_limit(const NextStart& next) {
-  return next.release && rules::kRecoversBeyondLimit.is_in(*next.release);
+  return next.release && rules::Behavior("recovers-beyond-limit").is_in(next.release->text());
 }
 
 bool excludes_own_storage(const NextStart& next) {
-  return next.release && rules::kOwnStorageIsFree.is_in(*next.release);
+  return next.release && rules::Behavior("own-storage-is-free").is_in(next.release->text());
 }
 
 std::string bytes(std::uint64_t count) {

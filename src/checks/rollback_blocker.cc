@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "checks/version_facts.h"
+#include "rules/catalog.h"
 #include "rules/evaluate_rules.h"
-#include "rules/rule_reader.h"
 
 namespace checks {
 
@@ -18,7 +18,7 @@ std::string rollback_blocker(const plan::Plan& plan,
   facts.servers = {
       {.name = node, .version = plan.release.version, .jetstream = before.has_jetstream}};
 
-  const auto& catalog = rules::built_in_rules();
+  const auto& catalog = rules::catalog();
   auto all = rules::evaluate_rules(catalog.only(rules::Kind::start), facts);
   findings::append(all, rules::evaluate_rules(catalog.only(rules::Kind::downgrade), facts));
 

@@ -18,6 +18,9 @@ findings::Findings check_pending_release(const Input& input);
 // and validating each config with the current binary.
 findings::Findings check_versions(const Input& input);
 
+// Checks that no permission, import or export depends on ack subjects that are about to change.
+findings::Findings check_feature_flags(const Input& input);
+
 // The note for servers whose logs cannot show whether applications send such requests.
 extern const findings::Kind kStrictApi;
 

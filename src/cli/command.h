@@ -39,6 +39,7 @@ struct Command {
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
   bool has_advisories_option = false;
+  bool has_catalog_option = false;
   bool uses_selected_context = false;  // the selected nats CLI context is its default cluster
   bool uses_state = true;              // it may read the state directory
   std::string_view group = {};         // heading in --help; empty: listed on its own line

@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "base/values.h"
 #include "base/wait.h"
+#include "cli/catalog_options.h"
 #include "cli/completion.h"
 #include "cli/help.h"
 #include "cli/man_pages.h"
@@ -16,7 +17,6 @@
 #include "commands/acceptance.h"
 #include "plan/nats_context.h"
 #include "rules/catalog.h"
-#include "rules/osv.h"
 #include "run/state_owner.h"
 #include "web/access.h"
 
@@ -363,30 +363,18 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
   return add_acceptances(globals, lists, "--accept") && is_variable_valid;
 }
 
-void add_advisories_option(CLI::App& command, std::string& file) {
-  command
-      .add_option(
-          "--advisories", file, "Add the advisories in this OSV file; default: $NATSCTL_ADVISORIES")
-      ->type_name("FILE");
-}
-
-// Runs the command. If it takes advisories, those of `file` or $NATSCTL_ADVISORIES are in the catalog.
-int run_with_advisories(const Command& command,
-                        const Run& handler,
-                        const Globals& globals,
-                        std::string file) {
-  if (!command.has_advisories_option) return handler(globals);
-  const auto* origin = file.empty() ? "NATSCTL_ADVISORIES" : "--advisories";
-  if (file.empty()) file = base::environment_variable(origin);
-  if (file.empty()) return handler(globals);
-  auto extended = [&]() -> base::Result<rules::Rules> {
-    const auto text = TRY(base::read_text_file(TRY(read_local_path(file)), base::limits::kAnyFile));
-    auto merged = rules::with_osv_advisories(rules::catalog(), text);
-    return merged ? merged : std::move(merged).error().in(file);
-  }();
-  if (!extended) return fail(std::move(extended).error().in(origin), run::kUsageError);
-  const rules::CatalogScope scope(*std::move(extended));
-  return handler(globals);
+// Runs the command with its catalog, which also defines the risks that can be accepted.
+int run_with_catalog(const Command& command,
+                     const Run& handler,
+                     const CatalogFiles& files,
+                     const std::vector<std::string>& accept_lists,
+                     Globals& globals) {
+  const auto catalog = read_catalog_files(command, files);
+  if (!catalog) return fail(catalog.error(), run::kUsageError);
+  std::optional<rules::CatalogScope> scope;
+  if (*catalog) scope.emplace(**catalog);
+  const bool is_valid = !command.has_accept_option || read_acceptances(globals, accept_lists);
+  return is_valid ? handler(globals) : run::kUsageError;
 }
 
 void add_help(CLI::App& app) {
@@ -465,12 +453,12 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
 
   std::map<const CLI::App*, std::pair<const Command*, Run>> handlers;
   std::vector<std::string> accept_lists;
-  std::string advisories;
+  CatalogFiles catalog_files;
   for (const auto& command : command_table()) {
     auto* sub = app.add_subcommand(command.name, command.summary);
     handlers[sub] = {&command, command.define(*sub)};
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
-    if (command.has_advisories_option) add_advisories_option(*sub, advisories);
+    add_catalog_options(*sub, command, catalog_files);
     // Every command accepts --yes, so scripts need not know which commands prompt.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
@@ -495,10 +483,8 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   record_arguments(*command, *definition, words, globals);
   use_token_variable(globals.auth);
 
-  const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
-                        read_acceptances(globals, accept_lists);
   const int exit_code =
-      is_valid ? run_with_advisories(*definition, handler, globals, advisories) : run::kUsageError;
+      run_with_catalog(*definition, handler, catalog_files, accept_lists, globals);
   // Input errors were printed individually as text, so add the machine-readable reason here.
   if (exit_code == run::kUsageError && globals.output != output::Output::text &&
       !output::has_printed())

@@ -19,16 +19,22 @@ Command without_state(Command command) {
   return command;
 }
 
+// Marks a command that uses the release catalog.
+Command with_catalog(Command command) {
+  command.has_catalog_option = true;
+  return command;
+}
+
 // Marks a command that runs checks or gates and can therefore report a risk.
 Command with_accept(Command command) {
   command.has_accept_option = true;
-  return command;
+  return with_catalog(std::move(command));
 }
 
 // Marks a command whose result depends on the security advisories.
 Command with_advisories(Command command) {
   command.has_advisories_option = true;
-  return command;
+  return with_catalog(std::move(command));
 }
 
 // Marks a command that changes nothing, and is safe to run against any cluster.
@@ -79,18 +85,18 @@ const std::vector<Command>& command_table() {
         with_accept(drill_command()),
         without_state(with_advisories(explain_command())),
         discover_command(),
-        runbook_command()}},
+        with_catalog(runbook_command())}},
       {"Maintain",
        {with_accept(reload_command()),
         with_accept(restart_command()),
         with_accept(repair_command()),
         with_accept(replace_command())}},
-      {"Kubernetes", {controller_command(), without_state(wait_command())}},
+      {"Kubernetes", {with_catalog(controller_command()), without_state(wait_command())}},
       {"Runs",
        {pause_command(),
         with_accept(abort_command()),
         runs_command(),
-        report_command(),
+        with_catalog(report_command()),
         journal_command()}},
       {"Manual",
        {with_accept(add_temp_node_command()),
@@ -174,7 +180,7 @@ void add_release_options(CLI::App& app, commands::PlanSource& source) {
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
     return app.add_option(name, value, description)->type_name(type)->group("Release");
   };
-  with_reader(add("--to", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest"),
+  with_reader(add("--to", source.to, "VERSION", "Target version: 2.15.4, 2.15 or latest"),
               plan::read_version);
   add("--binary", source.binary, "FILE", "Binary or .tar.gz to install; default: download it");
   with_reader(add("--image",

@@ -20,7 +20,9 @@ bool fits_into_path(const std::string& name) {
 
 bool is_account_key(const std::string& text) {
   constexpr std::size_t kKeyLength = 56;
-  return text.size() == kKeyLength && text.front() == 'A' &&
+  // The ID of a post-quantum key has up to 111 characters. Source: the README of nats-io/nkeys 0.5.1.
+  return (text.size() == kKeyLength || (text.size() > kKeyLength && text.starts_with("APQ"))) &&
+         text.front() == 'A' &&
          text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == std::string::npos;
 }
 

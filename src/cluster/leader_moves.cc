@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/leader_moves.h"
 
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <cmath>
@@ -98,7 +98,7 @@ LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupVie
 }
 
 bool supports_placement(const Snapshot& snapshot, const std::string& node) {
-  return rules::kPreferredLeader.is_in(snapshot.find(node)->varz->version);
+  return rules::Behavior("preferred-leader").is_in(snapshot.find(node)->varz->version);
 }
 
 }  // namespace cluster

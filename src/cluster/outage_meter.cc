@@ -3,6 +3,7 @@
 
 #include "cluster/diagnosis.h"
 #include "cluster/restart_risks.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <utility>
@@ -32,6 +33,13 @@ std::set<std::string> find_stream_leaders(const RaftGroups& groups) {
     if (group.consumer.empty() && group.leader() != nullptr) nodes.insert(group.leader()->node);
   }
   return nodes;
+}
+
+// Requires that this process has been healthy, and so is not starting.
+bool serves_in_lame_duck_mode(const Snapshot& now, const std::string& node) {
+  return rules::Behavior("lame-duck-stops-jetstream")
+             .is_missing_in(now.nodes.at(node).varz->version) &&
+         diagnose(now, node).health == Health::not_ready;
 }
 
 }  // namespace
@@ -69,6 +77,13 @@ void OutageMeter::update_outages(const Snapshot& now) {
   outages_.is_ongoing = false;
   for (const auto& [node, sample] : now.nodes) {
     const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
+    if (const auto at = last_healthy_.find(node);
+        !is_healthy && sample.varz && at != last_healthy_.end() &&
+        at->second.server_id == sample.varz->server_id && serves_in_lame_duck_mode(now, node)) {
+      at->second.taken = sample.taken;
+      at->second.unobserved = outages_.unobserved;
+      continue;
+    }
     const bool is_down = !is_healthy && is_offline(now, diagnose(now, node));
     // The server may have got its stream only after its last healthy sample.
     if (is_down && (indispensable_.contains(node) || has_missing_stream(node))) {

@@ -2,8 +2,6 @@
 #include "cluster/placement.h"
 
 #include "base/text.h"
-#include "rules/changes.h"
-#include "rules/scaling.h"
 
 #include <algorithm>
 
@@ -15,32 +13,6 @@ namespace {
 
 // Source: nats-server server/jetstream_cluster.go, jsExcludePlacement.
 constexpr const char* kTagWithoutStreams = "!jetstream";
-
-using Releases = std::set<std::string>;
-
-bool any_version_has(const Releases& releases, const rules::Change& change) {
-  return std::ranges::any_of(releases, [&](const auto& one) { return change.is_in(one); });
-}
-
-bool any_version_is_missing(const Releases& releases, const rules::Change& change) {
-  return std::ranges::any_of(releases, [&](const auto& one) { return change.is_missing_in(one); });
-}
-
-// Returns whether any of the versions includes the `first` change but not the `second`.
-bool any_version_is_between(const Releases& releases,
-                            const rules::Change& first,
-                            const rules::Change& second) {
-  return std::ranges::any_of(
-      releases, [&](const auto& one) { return first.is_in(one) && second.is_missing_in(one); });
-}
-
-Releases running_releases(const Snapshot& now) {
-  Releases releases;
-  for (const auto& [node, sample] : now.nodes) {
-    if (has_jetstream(sample)) releases.insert(sample.varz->version);
-  }
-  return releases;
-}
 
 // Returns the bytes that the servers count for a replica when they place it.
 std::uint64_t reserved_bytes(const nats::StreamSettings& stream) {
@@ -78,72 +50,14 @@ bool reports_limits(const Sample& sample) {
   return sample.varz && sample.varz->jetstream.find("limits") != nullptr;
 }
 
-Placement::Placement(const plan::Plan& plan,
-                     const Snapshot& now,
-                     const Baseline& before,
-                     GroupLimits limits)
-    : plan_(plan),
-      now_(now),
-      limits_(std::move(limits)),
-      running_(running_releases(now)),
-      during_run_(running_) {
-  during_run_.insert(plan.release.version);
-  for (const auto& [node, baseline] : before)
-    during_run_.insert(baseline.version);
+Placement::Placement(const plan::Plan& plan, const Snapshot& now, GroupLimits limits)
+    : plan_(plan), now_(now), limits_(std::move(limits)) {
   for (const auto& [key, group] : raft_groups(now)) {
     if (!group.consumer.empty()) continue;
     room_for(group).reserved_by_account[group.account] +=
         reserved_bytes(stream_detail_of(group).config) *
         static_cast<std::uint64_t>(group.expected_replicas());
   }
-}
-
-std::string Placement::find_defect(const RaftGroupView& group, int replicas) const {
-  const auto& stream = stream_detail_of(group);
-  const auto of_consumer = [&](const nats::ConsumerDetail& consumer) -> std::string {
-    const auto& config = consumer.config;
-    if (config.durable_name.empty()) return {};
-    if ((config.mem_storage || stream.config.storage == "memory") &&
-        any_version_is_missing(during_run_, rules::kMemoryConsumerCatchesUp))
-      return "on 2.9, a restarted replica of an in-memory consumer does not catch up";
-    if (std::min(replicas, nats::replicas_of(config, stream.config)) == 1 &&
-        any_version_is_missing(running_, rules::kScaledConsumerReplicates))
-      return "before 2.9.16, scaling up a consumer redelivers acknowledged messages";
-    return {};
-  };
-  if (const auto* consumer = group.replicas.front().consumer) return of_consumer(*consumer);
-
-  // Seen in three rollbacks from 2.10.29 to 2.9.25. A rollback's plan still names the newer
-  // version.
-  if (stream.config.max_msgs_per_subject > 0 &&
-      any_version_has(running_, rules::kBinaryStreamSnapshots) &&
-      any_version_is_missing(during_run_, rules::kBinaryStreamSnapshots))
-    return "a new key-value bucket replica on 2.9 may never catch up with a leader on a newer "
-           "version";
-  // See the compatibility rule raft-delete-range.
-  if (!stream.config.mirror.is_null() &&
-      any_version_is_missing(during_run_, rules::kReadsDeleteRanges) &&
-      any_version_has(during_run_, rules::kWritesDeleteRanges))
-    return "a mirror with a replica on 2.15 can cause servers older than 2.14 to panic";
-
-  for (const auto& replica : group.replicas) {
-    for (const auto& consumer : replica.stream->consumer_detail) {
-      if (any_version_is_between(
-              during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
-        return "2.12.5 can lose a stream's consumers when the stream is scaled";
-      if (auto defect = of_consumer(consumer); !defect.empty()) return defect;
-    }
-  }
-
-  // An in-memory R1 stream is scaled despite this defect, because a restart would lose its data.
-  if ((replicas == 1 && stream.config.storage == "memory") ||
-      !rules::recovers_earlier_replica_count(running_))
-    return {};
-  // An R1 replica becomes leader without an election.
-  return replicas == 1
-             ? "with the current version, a crash after scaling up would leave the stream "
-               "with two leaders"
-             : "with the current version, a crash after scaling up can lose a replica";
 }
 
 std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest& request) {
@@ -232,8 +146,8 @@ std::string Placement::check_zones(const RaftGroupView& group,
   return fmt::format("unique_tag needs {} servers with different '{}' tags", request.count, prefix);
 }
 
-// Checks max_ha_assets. A server at that limit rejects a new group, and its /healthz fails from
-// then on. Source: nats-server issue 6729.
+// Checks max_ha_assets. Before 2.15.1, a server at that limit rejects a new group, and its /healthz
+// fails from then on. Source: nats-server issue 6729, and commit 2256b8179.
 std::string Placement::check_raft_groups(const Servers& servers, std::int64_t added) {
   for (const auto* server : servers) {
     if (!server->varz) continue;
@@ -316,17 +230,6 @@ std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers ta
   for (const auto* server : targets)
     reserved[server->node] += bytes;
   return {};
-}
-
-// See the compatibility rule desired-state.
-std::string scaling_obstacle(const Snapshot& now) {
-  const auto running = running_releases(now);
-  if (!any_version_is_missing(running, rules::kReadsDesiredState) ||
-      !any_version_has(running, rules::kScalesByDesiredState))
-    return {};
-  return fmt::format(
-      "while the cluster runs a mix of {}, scaling can leave a stream with two leaders",
-      base::join({running.begin(), running.end()}, " and "));
 }
 
 bool fits_limit(std::uint64_t bytes, std::uint64_t limit) {

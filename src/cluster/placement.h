@@ -36,24 +36,15 @@ bool reports_limits(const Sample& sample);
 // capacity.
 class Placement {
  public:
-  // Creates a capacity checker for the servers in the snapshot `now`. `before` records the server
-  // versions at the start of the run, which a rollback would restore. The plan and the snapshot
-  // must outlive this object.
-  Placement(const plan::Plan& plan,
-            const Snapshot& now,
-            const Baseline& before = {},
-            GroupLimits limits = {});
+  // Creates a capacity checker for the servers in the snapshot `now`. The plan and the snapshot must
+  // outlive this object.
+  Placement(const plan::Plan& plan, const Snapshot& now, GroupLimits limits = {});
 
   // Reserves capacity for the requested replicas. Returns an empty string on success, or the reason
   // why they cannot be placed. Checks placement tags, unique_tag, max_ha_assets, and server and
   // account limits. The meta leader may pick any eligible server, so all of them must have enough
   // capacity.
   std::string reserve(const RaftGroupView& group, const ReplicaRequest& request);
-
-  // Returns a description of a known nats-server bug that could damage the group if its replica
-  // count were raised from `replicas`. Returns an empty string if none of the versions involved has
-  // such a bug.
-  std::string find_defect(const RaftGroupView& group, int replicas) const;
 
  private:
   using Servers = std::vector<const Sample*>;
@@ -79,16 +70,10 @@ class Placement {
   const plan::Plan& plan_;
   const Snapshot& now_;
   const GroupLimits limits_;
-  std::set<std::string> running_;     // versions currently running
-  std::set<std::string> during_run_;  // running, target and rollback versions
   Room disk_;
   Room memory_;
   std::map<std::string, std::int64_t> added_groups_;  // by server
 };
-
-// Returns why changing replica counts is unsafe with the versions currently running, or an empty
-// string if it is safe.
-std::string scaling_obstacle(const Snapshot& now);
 
 // Returns whether `bytes` fits within a storage limit, with headroom for messages published during
 // the run.

@@ -94,6 +94,12 @@ int GroupReplica::expected_replicas() const {
                   : stream->config.num_replicas;
 }
 
+std::optional<std::string> GroupReplica::pending_change() const {
+  const auto* group = find_raft_group(*this);
+  if (group == nullptr || !group->desired) return std::nullopt;
+  return (*group->desired)["status"]["description"].text("in progress");
+}
+
 const std::vector<nats::RaftPeer>& GroupReplica::replicas() const {
   static const std::vector<nats::RaftPeer> none;
   const auto* group = find_raft_group(*this);

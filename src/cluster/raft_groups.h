@@ -26,6 +26,8 @@ struct GroupReplica {
   const std::string& reported_leader() const;
   const std::vector<nats::RaftPeer>& replicas() const;
   int expected_replicas() const;
+  // Returns what an unfinished move or scaling is waiting for, or nullopt if there is none.
+  std::optional<std::string> pending_change() const;
 };
 
 struct RaftGroupView {

@@ -4,8 +4,7 @@
 #include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
 #include "cluster/scaling_budget.h"
-#include "rules/changes.h"
-#include "rules/scaling.h"
+#include "cluster/scaling_facts.h"
 
 #include <algorithm>
 #include <cmath>
@@ -65,55 +64,23 @@ bool is_selected(const plan::Plan& plan,
   return std::ranges::any_of(group.replicas, has_long_outage) || would_lose_data(group, groups);
 }
 
-// Returns whether scaling would put data at risk that the restart leaves intact. Such a group is a
-// candidate only for the sake of another one, such as a file stream with a memory consumer.
-bool would_endanger_data(const plan::Plan& plan,
-                         const Snapshot& now,
-                         const RaftGroupView& group,
-                         const plan::ShortOutages& outages) {
-  const auto& node = group.replicas.front().node;
-  const auto& varz = now.nodes.at(node).varz;
+// Returns whether the restart leaves the group's data intact, and its outage is expected. Such a group
+// is a candidate only for the sake of another one, such as a file stream with a memory consumer.
+bool can_do_without_scaling(const plan::Plan& plan,
+                            const RaftGroupView& group,
+                            const plan::ShortOutages& outages) {
   return !plan.policy.jetstream.keep_online && group.storage() == Storage::one_disk &&
-         outages.contains(node) && varz &&
-         rules::has_crash_window({varz->version, plan.release.version});
+         outages.contains(group.replicas.front().node);
 }
 
-// Returns a reason not to scale the stream up, or an empty string if there is none.
-std::string find_reason_not_to_scale(const plan::Plan& plan,
-                                     const Snapshot& now,
-                                     const GroupReplica& replica) {
-  const auto& stream = *replica.stream;
+std::string check_size(const plan::Plan& plan, const RaftGroupView& group) {
   const auto max_size = plan.policy.jetstream.keep_online_max_size;
-  if (stream.state.bytes > max_size) {
-    return fmt::format("the stream is larger than {} (policy.jetstream.keep_online_max_size)",
-                       base::format_bytes(max_size));
-  }
-
-  // Source: nats-server server/stream.go, checkStreamCfg.
-  if (stream.config.reported["persist_mode"].text() == "async")
-    return "a stream with persist_mode async cannot be replicated";
-
-  // The leader counts a sourced message as stored once it is proposed, and a scale-down drops
-  // pending proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with
-  // 2.11.17 to 2.14.5.
-  if (!stream.sources.empty())
-    return "scaling the stream back down can skip a message from its sources";
-
-  const auto pauses = [](const auto& node) {
-    return has_jetstream(node.second) &&
-           rules::kScalesByDesiredState.is_in(node.second.varz->version);
+  const auto is_too_large = [&](const GroupReplica& replica) {
+    return !replica.consumer && replica.stream->state.bytes > max_size;
   };
-  if (stream.config.retention != "limits" && stream.config.num_replicas == 1 &&
-      !stream.consumer_detail.empty() && std::ranges::any_of(now.nodes, pauses))
-    return "on 2.15, a work queue or interest stream accepts no messages for 10s when it is scaled "
-           "up";
-
-  // Ephemeral consumers with ack policy "none" are safe, because clients recreate them.
-  if (std::ranges::any_of(stream.consumer_detail, [](const nats::ConsumerDetail& consumer) {
-        return consumer.config.durable_name.empty() && consumer.config.ack_policy != "none";
-      }))
-    return "scaling can make an ephemeral consumer lose its acknowledgments";
-  return {};
+  if (std::ranges::none_of(group.replicas, is_too_large)) return {};
+  return fmt::format("the stream is larger than {} (policy.jetstream.keep_online_max_size)",
+                     base::format_bytes(max_size));
 }
 
 bool is_scaled_with_stream(const RaftGroupView& group) {
@@ -185,20 +152,16 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Baseline& before,
                                                          const ReplicationContext& context) {
   const auto groups = raft_groups(now);
-  const auto for_all = scaling_obstacle(now);
   const auto find_obstacle =
       [&](const RaftGroupView& group, Placement& placement, ScalingBudget& budget) {
-        if (would_endanger_data(plan, now, group, context.short_outages))
-          return std::string(kCrashObstacle);
-        auto obstacle = for_all;
+        auto scaling = scaling_of(group, plan, now, before);
+        scaling.is_temporary = true;
+        scaling.is_avoidable = can_do_without_scaling(plan, group, context.short_outages);
+        auto obstacle = rules::find_scaling_obstacle(scaling);
         if (obstacle.empty() &&
             compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)
           obstacle = "its replicas differ";
-        for (const auto& replica : group.replicas) {
-          if (obstacle.empty() && !replica.consumer)
-            obstacle = find_reason_not_to_scale(plan, now, replica);
-        }
-        if (obstacle.empty()) obstacle = placement.find_defect(group, group.expected_replicas());
+        if (obstacle.empty()) obstacle = check_size(plan, group);
         if (obstacle.empty() && may_get_stale_reads(group) &&
             !plan.policy.accept.covers(kStaleReads.id, group.path()))
           obstacle = kStaleReadsObstacle;
@@ -216,7 +179,7 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
   }
 
   const auto select_in_order = [&] {
-    Placement placement(plan, now, before, context.group_limits);
+    Placement placement(plan, now, context.group_limits);
     ScalingBudget budget(plan, groups, context.scaled);
     std::vector<ReplicationCandidate> candidates;
     std::set<std::string> kept_online;

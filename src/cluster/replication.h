@@ -25,10 +25,6 @@ extern const findings::Kind kStaleReads;
 inline constexpr const char* kStaleReadsObstacle =
     "adding replicas could cause direct gets to return stale values";
 
-// The reason reported when data that would survive the restart is not scaled up by default.
-inline constexpr const char* kCrashObstacle =
-    "before 2.15, a crash just after scaling up can lose data that would survive the restart";
-
 // The reason reported for the streams and consumers that do not fit into the ScalingBudget.
 inline constexpr const char* kBudgetObstacle =
     "scaling all streams and consumers would put too much load on the servers";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/restart_risks.h"
 
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -13,10 +13,10 @@ namespace {
 std::ptrdiff_t count_old_voters(const plan::Plan& plan,
                                 const RaftGroupView& group,
                                 const Snapshot& now) {
-  if (rules::kIgnoresOldVotes.is_missing_in(plan.release.version)) return 0;
+  if (rules::Behavior("ignores-old-votes").is_missing_in(plan.release.version)) return 0;
   return std::ranges::count_if(group.replicas, [&](const GroupReplica& replica) {
     const auto& varz = now.nodes.at(replica.node).varz;
-    return varz && rules::kVotesWithTerm.is_missing_in(varz->version);
+    return varz && rules::Behavior("votes-with-term").is_missing_in(varz->version);
   });
 }
 
@@ -46,9 +46,10 @@ const findings::Kind kStreamOffline(
      .why = "Publishing and delivery stop while a server that hosts a replica restarts.",
      .explanation =
          "A stream or consumer needs three replicas to keep quorum while one server is down. If "
-         "the outage may last more than about five seconds, and the servers run 2.15 or later, "
+         "the outage may last more than about five seconds, "
          "natsctl adds replicas for the duration of the run, even if you accept this risk. It "
-         "reports only the streams and consumers that it cannot keep online. With older servers, "
+         "reports only the streams and consumers that it cannot keep online. It does not add them "
+         "on {scaling-can-lose-data}, where "
          "it reports those whose server needs that long to recover its store. If adding "
          "replicas fails, natsctl reverts the change and pauses with this risk. No stored messages "
          "are lost, but publishers get errors and have to retry."});
@@ -148,12 +149,12 @@ bool needs_upgraded_leader(const plan::Plan& plan,
                            const Snapshot& now) {
   const auto is_old = [&](const GroupReplica& replica) {
     const auto& varz = now.nodes.at(replica.node).varz;
-    return varz && !rules::kLeaderOrdersRemovals.is_in(varz->version);
+    return varz && !rules::Behavior("leader-orders-removals").is_in(varz->version);
   };
   const auto& stream = *group.replicas.front().stream;
   return group.consumer.empty() && stream.config.retention != "limits" &&
          group.expected_replicas() > 1 && !stream.consumer_detail.empty() &&
-         (rules::kLeaderOrdersRemovals.is_in(plan.release.version) ||
+         (rules::Behavior("leader-orders-removals").is_in(plan.release.version) ||
           !std::ranges::all_of(group.replicas, is_old)) &&
          std::ranges::any_of(group.replicas, is_old) && !is_known_unhealthy(plan, group);
 }

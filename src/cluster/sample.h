@@ -105,7 +105,7 @@ struct Sample {
 };
 
 // Returns whether JetStream is configured on the server, even if currently disabled. Uses /varz,
-// because /jsz reports "disabled" in lame duck mode and after a peer removal.
+// because /jsz can report "disabled" in lame duck mode and after a peer removal.
 bool has_jetstream(const Sample& sample);
 
 // Returns the meta group if this server reports itself as the meta leader, or nullptr otherwise.

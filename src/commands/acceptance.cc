@@ -8,6 +8,7 @@
 #include "output/findings_text.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "rules/behavior.h"
 #include "rules/catalog.h"
 #include "rules/descriptions.h"
 
@@ -84,6 +85,8 @@ void list_findings(const Settings& settings) {
 
 std::vector<findings::Description> finding_catalog() {
   auto catalog = findings::all_kinds();
+  for (auto& kind : catalog)
+    kind.explanation = rules::with_releases(std::move(kind.explanation));
   std::ranges::copy(rules::descriptions(), std::back_inserter(catalog));
   std::ranges::sort(catalog, {}, &findings::Description::id);
   return catalog;

@@ -38,7 +38,7 @@ std::string describe_advisory(const rules::Advisory& advisory) {
 
 std::string explain_advisory(const rules::Advisory& advisory, const Settings& settings) {
   auto text = describe_advisory(advisory) + "\n\n";
-  for (const auto& [first, last, fixed] : rules::affected_releases(rules::catalog(), advisory)) {
+  for (const auto& [first, last, fixed] : rules::catalog().spans_of(advisory.affects)) {
     text += fmt::format("Affects {}{}. {}\n",
                         first.text(),
                         first == last ? "" : " to " + last.text(),
@@ -50,7 +50,7 @@ std::string explain_advisory(const rules::Advisory& advisory, const Settings& se
 
 Json advisory_json(const rules::Advisory& advisory) {
   auto affected = Json::array();
-  for (const auto& [first, last, fixed] : rules::affected_releases(rules::catalog(), advisory)) {
+  for (const auto& [first, last, fixed] : rules::catalog().spans_of(advisory.affects)) {
     affected.push(Json::object({{"first", first.text()},
                                 {"last", last.text()},
                                 {"fixed", fixed ? Json(fixed->text()) : Json()}}));

@@ -9,6 +9,7 @@
 #include "commands/fleet.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/recovery_restart.h"
+#include "commands/release_advice.h"
 #include "commands/review.h"
 #include "commands/run_controls.h"
 #include "commands/unfinished_run.h"
@@ -16,7 +17,6 @@
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "playbook/render.h"
-#include "rules/catalog.h"
 
 #include <functional>
 
@@ -70,9 +70,11 @@ int check_plan(const Settings& settings, const PlanSource& source) {
                             (source.is_file() && !output::other_releases(plan, review.now).empty());
     if (has_target) {
       context.json.set("target", review.path.releases.back().version);
+      context.json.set("reviewed", describe_unreviewed(versions_of(review.path)).empty());
       context.json.set("advisories", advisory_change_json(review.advisories()));
     } else {
-      context.advice = rules::advise(rules::catalog(), checks::version_facts(plan, review.now, {}));
+      context.advice =
+          find_advice(checks::version_facts(plan, review.now, {}), plan.release.mirror);
     }
     return print_verdict(settings, review.findings, plan.policy.accept, context);
   });
@@ -90,6 +92,7 @@ int show_plan(const Settings& settings, const PlanSource& source, const RunOptio
     }
     auto json = playbook::to_json(plan, review.preview);
     json.set("path", versions_of(review.path));
+    json.set("reviewed", describe_unreviewed(versions_of(review.path)).empty());
     json.set("advisories", advisory_change_json(review.advisories()));
     if (!options.deadline.empty()) json.set("window", window_json(review, options.deadline));
     json.set("findings", output::findings_json(review.findings, plan.policy.accept));

@@ -8,6 +8,7 @@
 #include "output/console.h"
 #include "output/table.h"
 #include "playbook/temp_node_choice.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <set>
@@ -38,10 +39,10 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
     if (!node.reachable) {
       obstacles.push_back(fmt::format("{}: {}", name, node.unreachable_reason));
     } else if (!playbook::can_disconnect_clients(node.version)) {
-      obstacles.push_back(
-          fmt::format("{} runs {}; disconnecting individual clients requires 2.10 or later",
-                      name,
-                      node.version));
+      obstacles.push_back(fmt::format("{} runs {}; only {} can disconnect individual clients",
+                                      name,
+                                      node.version,
+                                      rules::Behavior("kick-request").releases()));
     }
   }
 

@@ -3,10 +3,12 @@
 
 #include "base/text.h"
 #include "commands/advisory_text.h"
+#include "release/release_download.h"
 #include "rules/catalog.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -14,10 +16,20 @@ namespace commands {
 
 namespace {
 
+bool has_unknown_series(const rules::Advice& advice) {
+  return advice.newest && rules::series_number(*advice.newest) >
+                              rules::series_number(rules::catalog().series.back().last);
+}
+
 std::string describe_support(const rules::Advice& advice) {
   const auto name = rules::series_name(advice.running);
   if (advice.series == nullptr)
     return "This version of natsctl has no information about nats-server " + name + ".";
+  if (advice.series->is_supported && has_unknown_series(advice))
+    return fmt::format(
+        "{} receives fixes only for 30 days after the next series appears, and {} is out.",
+        name,
+        rules::series_name(*advice.newest));
   if (advice.series->is_supported) return name + " still receives fixes.";
   std::vector<std::string> supported;
   for (const auto& series : rules::catalog().series) {
@@ -47,7 +59,59 @@ std::string upgrade_command(const std::string& target, const Settings& settings)
   return run::command_line(settings.state_dir_option(), arguments);
 }
 
+// Returns the sentence before the command that installs the recommended release.
+std::string describe_recommendation(const nats::Version& release) {
+  const auto& catalog = rules::catalog();
+  return catalog.has_reviewed(release)
+             ? fmt::format("natsctl's catalog ({}) recommends {} or a later patch:",
+                           catalog.reviewed,
+                           release.text())
+             : fmt::format("{} is out, and is newer than natsctl's catalog ({}):",
+                           release.text(),
+                           catalog.reviewed);
+}
+
+// The catalog alone cannot show that a version is current (invariant I45).
+std::string describe_lack_of_upgrade(const rules::Advice& advice) {
+  const auto& reviewed = rules::catalog().reviewed;
+  if (advice.newest && *advice.newest <= advice.running)
+    return fmt::format("Not needed: the list of releases ends at {}.", advice.newest->text());
+  if (!advice.newest && advice.series != nullptr)
+    return fmt::format(
+        "Unknown. natsctl's catalog ({}) has no newer release, but there may be one.", reviewed);
+  if (advice.series != nullptr && !has_unknown_series(advice))
+    return fmt::format("None for the oldest server. The list of releases ends at {}.",
+                       advice.newest->text());
+  return "Unknown. To get a recommendation, update natsctl or pass a newer --catalog.";
+}
+
+std::string describe_list(const rules::Advice& advice) {
+  if (!advice.newest) return "Not checked: " + advice.list_error + ".";
+  if (!has_unknown_series(advice) || *advice.newest <= advice.running) return {};
+  return fmt::format("{} is out, but natsctl's catalog does not cover it.", advice.newest->text());
+}
+
 }  // namespace
+
+std::optional<rules::Advice> find_advice(const rules::Facts& facts, const std::string& mirror) {
+  constexpr std::chrono::seconds kListTimeout(2);
+  return rules::advise(
+      rules::catalog(), facts, release::list_releases({.mirror = mirror}, kListTimeout));
+}
+
+std::string describe_unreviewed(const std::vector<std::string>& versions) {
+  const auto& catalog = rules::catalog();
+  for (const auto& text : versions | std::views::reverse) {
+    const auto version = nats::Version::parse(text);
+    if (!version || catalog.has_reviewed(*version)) continue;
+    const auto* series = catalog.series_of(*version);
+    return fmt::format("{} is unreviewed; the review of {} ends at {}",
+                       text,
+                       catalog.reviewed,
+                       (series ? *series : catalog.series.back()).last.text());
+  }
+  return {};
+}
 
 std::string advice_text(const rules::Advice& advice, const Settings& settings) {
   const auto terminal = settings.terminal();
@@ -75,19 +139,14 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
         label("") + upgrade_command(fix, settings) + "\n";
   }
 
-  const auto& reviewed = rules::catalog().reviewed;
-  if (!advice.recommended && advice.series == nullptr)
-    return text + row("upgrade", "Unknown. Update natsctl to get a recommendation.");
-  if (!advice.recommended && !advice.advisories.empty()) return text;
-  if (!advice.recommended)
-    return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");
-  // A series selects its latest patch version, which may be newer than the catalog.
-  return text +
-         row("upgrade",
-             fmt::format("natsctl's catalog ({}) recommends {} or a later patch:",
-                         reviewed,
-                         advice.recommended->text())) +
-         label("") + upgrade_command(rules::series_name(*advice.recommended), settings) + "\n";
+  if (advice.recommended) {
+    // A series selects its latest patch version, which may be newer than the catalog.
+    text += row("upgrade", describe_recommendation(*advice.recommended)) + label("") +
+            upgrade_command(rules::series_name(*advice.recommended), settings) + "\n";
+  } else if (advice.advisories.empty()) {
+    text += row("upgrade", describe_lack_of_upgrade(advice));
+  }
+  return text + row("releases", describe_list(advice));
 }
 
 base::Json advice_json(const rules::Advice& advice) {
@@ -99,6 +158,7 @@ base::Json advice_json(const rules::Advice& advice) {
        {"advisories", advisories_json(advice.advisories)},
        {"smallest_fix", advice.smallest_fix ? Json(advice.smallest_fix->text()) : Json()},
        {"recommended", advice.recommended ? Json(advice.recommended->text()) : Json()},
+       {"newest", advice.newest ? Json(advice.newest->text()) : Json()},
        {"catalog", rules::catalog().reviewed}});
 }
 

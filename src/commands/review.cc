@@ -37,7 +37,7 @@
 #include "playbook/repair.h"
 #include "playbook/temp_node_choice.h"
 #include "release/complete_releases.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -217,9 +217,8 @@ void add_findings_of_path(Review& review) {
     if (!std::ranges::contains(found, finding)) found.push_back(finding);
   }
   if (findings::with_id(found, release::kReleaseUnavailable.id).empty()) return;
-  std::erase_if(found, [](const auto& finding) {
-    return rules::built_in_rules().find(finding.id) != nullptr;
-  });
+  std::erase_if(found,
+                [](const auto& finding) { return rules::catalog().find(finding.id) != nullptr; });
 }
 
 // Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod

@@ -25,10 +25,10 @@
 #include "platform/runbook_sudo.h"
 #include "playbook/runbook.h"
 #include "playbook/scaling_window.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
+#include "rules/catalog.h"
 #include "rules/evaluate_rules.h"
 #include "rules/release_path.h"
-#include "rules/rule_reader.h"
 
 #include <algorithm>
 #include <functional>
@@ -212,7 +212,7 @@ findings::Findings find_undo_risks(const plan::Plan& plan, const cluster::Snapsh
   for (const auto& version : previous) {
     if (version.text() == plan.release.version) continue;
     const auto undo = rules::facts_of_hop(facts, plan.release.version, version.text());
-    findings::append(found, rules::evaluate_rules(rules::built_in_rules(), undo));
+    findings::append(found, rules::evaluate_rules(rules::catalog(), undo));
   }
   return found;
 }
@@ -224,8 +224,8 @@ bool will_need_upgraded_leader(const actions::Manual& manual, const cluster::Raf
   const auto& replica = group.replicas.front();
   const auto& varz = manual.now.nodes.at(replica.node).varz;
   return replica.stream->config.retention != "limits" && !replica.stream->consumer_detail.empty() &&
-         rules::kLeaderOrdersRemovals.is_in(manual.plan.release.version) && varz &&
-         rules::kLeaderOrdersRemovals.is_missing_in(varz->version);
+         rules::Behavior("leader-orders-removals").is_in(manual.plan.release.version) && varz &&
+         rules::Behavior("leader-orders-removals").is_missing_in(varz->version);
 }
 
 // Selects the streams and consumers that the commands change. The checks report all others as risks.

@@ -13,6 +13,7 @@
 #include "platform/config_test_arguments.h"
 #include "platform/fact_cache.h"
 #include "platform/platform.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <functional>
@@ -58,6 +59,31 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
   command.input_file = binary;
   result = TRY(executor.run(command));
   return result.status == kCannotExecuteStatus ? base::CommandResult() : result;
+}
+
+// New config files cannot be tested unchanged in a temporary directory, because they use absolute
+// paths. A test gets a single file instead, with includes inlined and paths pointing to the new
+// certificates. It has the values of the flags too, because `-t` applies those only in part.
+struct TrialFiles {
+  plan::fs::path config;
+  platform::Files files = {};
+  std::map<std::string, std::string> originals = {};  // the real path of each certificate
+};
+
+TrialFiles make_trial_files(const ServerConfig& config) {
+  const auto directory = "/tmp/natsctl-" + base::to_base64url(base::random_bytes(12)) + "/";
+  TrialFiles trial{.config = directory + "test.conf"};
+  auto copy = config;
+  ConfigEditor(copy).replace_paths([&](const std::string& path) {
+    const auto* text = config.new_text_of(path);
+    if (!text) return path;
+    auto moved = fmt::format("{}{}.pem", directory, trial.files.size());
+    trial.files[moved] = *text;
+    trial.originals[moved] = path;
+    return moved;
+  });
+  trial.files[trial.config] = copy.text();
+  return trial;
 }
 
 base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
@@ -142,37 +168,39 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   return rejection_in(outcome);
 }
 
-// New config files cannot be tested unchanged in a temporary directory, because they use absolute
-// paths. This tests a single file instead, with includes inlined and paths pointing to the new
-// certificates.
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary,
                                          const ServerConfig& config) {
   if (config.new_files().empty()) return find_rejection(executor, node, binary);
-
-  const auto directory = "/tmp/natsctl-" + base::to_base64url(base::random_bytes(12)) + "/";
-  platform::Files files;
-  std::map<std::string, std::string> originals;
-  auto trial = config;
-  ConfigEditor(trial).replace_paths([&](const std::string& path) {
-    const auto* text = config.new_text_of(path);
-    if (!text) return path;
-    auto moved = fmt::format("{}{}.pem", directory, files.size());
-    files[moved] = *text;
-    originals[moved] = path;
-    return moved;
-  });
-
-  // The file has the values of the flags, because `-t` before 2.15.3 ignores those for TLS.
-  const plan::Node tested{.config = directory + "test.conf"};
-  files[tested.config] = trial.text();
-  const auto outcome = TRY(executor.run_with_files(test_command(tested, binary), files));
+  const auto trial = make_trial_files(config);
+  const auto outcome =
+      TRY(executor.run_with_files(test_command({.config = trial.config}, binary), trial.files));
   auto reason = std::regex_replace(
-      rejection_in(outcome), std::regex(tested.config.string() + R"(:\d+:\d+: )"), "");
-  for (const auto& [moved, path] : originals)
+      rejection_in(outcome), std::regex(trial.config.string() + R"(:\d+:\d+: )"), "");
+  for (const auto& [moved, path] : trial.originals)
     reason = base::replace_all(reason, moved, path);
   return reason;
+}
+
+// Source: nats-server main.go; server/reload.go, checkReload.
+std::optional<bool> can_reload(platform::Executor& executor,
+                               const std::string& version,
+                               const ServerConfig& config) {
+  constexpr int kNeedsRestartStatus = 3;
+  if (!rules::Behavior("tests-reloads").is_in(version) || config.replaced() == nullptr)
+    return std::nullopt;
+  const auto facts = executor.facts();
+  if (!facts || !facts->running) return std::nullopt;
+
+  auto trial = make_trial_files(config);
+  const auto loaded = trial.config.parent_path() / "loaded.conf";
+  trial.files[loaded] = config.replaced()->text();
+  auto command = test_command({.config = loaded}, facts->running->binary);
+  command.argv.insert(command.argv.end(), {"--test_reload", trial.config.string()});
+  const auto outcome = executor.run_with_files(command, trial.files);
+  if (!outcome || (!outcome->ok() && outcome->status != kNeedsRestartStatus)) return std::nullopt;
+  return outcome->ok();
 }
 
 base::Result<std::string> read_next_file(platform::Executor& executor,

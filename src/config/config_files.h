@@ -30,6 +30,12 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::fs::path& binary,
                                          const ServerConfig& config);
 
+// Asks the running server's binary whether a reload can apply the new files of `config`. Returns
+// nullopt if it cannot tell: it is too old, the loaded config is unknown, or the test fails.
+std::optional<bool> can_reload(platform::Executor& executor,
+                               const std::string& version,
+                               const ServerConfig& config);
+
 // Returns the content that the server will see when it next loads a file referenced by the config:
 // the replacement from config.new_files() if there is one, otherwise the file on the host.
 base::Result<std::string> read_next_file(platform::Executor& executor,

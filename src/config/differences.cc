@@ -207,6 +207,11 @@ rules::ReloadFacts reload_facts(const nats::Version& version,
                            .has_jetstream = has_jetstream,
                            .conf = rules::settings_of(next.tree()),
                            .file = rules::settings_of(next.tree_without_flags())};
+  const auto accounts = next.accounts();
+  facts.has_only_system_account =
+      !accounts.empty() && std::ranges::none_of(accounts, [&](const auto& name) {
+        return is_application_account(name, next.system_account());
+      });
   for (const auto& difference : differences)
     facts.changes.push_back({difference.key, difference.edit});
   return facts;

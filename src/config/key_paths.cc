@@ -50,10 +50,10 @@ std::vector<nats::Url> urls_in(const ConfigValue& value) {
   if (value.is(ConfigValue::Kind::map))
     return urls_in(value_at(value, has_key(value, "url") ? "url" : "urls"));
   std::vector<nats::Url> urls;
-  for (const auto& item : value.is(ConfigValue::Kind::list) ? value.items() : std::vector{value}) {
-    const auto url = nats::Url::parse(item.as_text());
-    if (url && !item.as_text().empty()) urls.push_back(*url);
-  }
+  for (const auto& item : value.items())  // from 2.16, a route can itself be a list
+    urls.append_range(urls_in(item));
+  if (const auto url = nats::Url::parse(value.as_text()); url && !value.as_text().empty())
+    urls.push_back(*url);
   return urls;
 }
 

@@ -70,6 +70,7 @@ constexpr auto kKeyRows = std::to_array<KeyRow>({
      "logtime_utc log_size_limit|logfile_size_limit log_max_num|logfile_max_num "
      "max_traced_msg_len connect_error_reports reconnect_error_reports prof_block_rate "
      "max_connections|max_conn max_subscriptions|max_subs max_control_line max_payload "
+     "max_connect_line allowed_algorithms "
      "max_pending max_sub_tokens max_subscription_tokens max_closed_clients ping_interval "
      "ping_max write_deadline write_timeout lame_duck_duration lame_duck_grace_period "
      "disable_sublist_cache no_sublist_cache no_fast_producer_stall no_header_support "

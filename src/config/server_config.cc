@@ -161,11 +161,7 @@ std::vector<nats::Url> ServerConfig::route_credentials() const {
 }
 
 std::vector<nats::Url> ServerConfig::routes() const {
-  std::vector<nats::Url> urls;
-  for (const auto& route : value_at(tree_, "cluster.routes").items()) {
-    if (const auto url = nats::Url::parse(route.as_text())) urls.push_back(*url);
-  }
-  return urls;
+  return urls_in(value_at(tree_, "cluster.routes"));
 }
 
 std::vector<std::string> ServerConfig::tags() const {
@@ -173,6 +169,11 @@ std::vector<std::string> ServerConfig::tags() const {
   for (const auto& tag : value_at(tree_, "server_tags").items())
     tags.push_back(tag.as_text());
   return tags;
+}
+
+std::optional<bool> ServerConfig::feature_flag(const std::string& name) const {
+  const auto* value = value_at(tree_, "feature_flags").find(name);
+  return value ? std::optional(value->as_boolean()) : std::nullopt;
 }
 
 LameDuck ServerConfig::lame_duck() const {
@@ -224,9 +225,11 @@ std::string ServerConfig::http_base_path() const {
 }
 
 std::optional<HostPort> ServerConfig::advertised(Listener listener) const {
-  const auto text = text_at(
+  const auto& value = value_at(
       tree_,
       listener == Listener::clients ? "client_advertise" : block_of(listener) + ".advertise");
+  const auto text =
+      text_at(value.items().empty() ? value : value.items().front(), "");  // a list from 2.16
   const auto parsed = HostPort::parse(text, address(listener).port);
   return !text.empty() && parsed ? std::optional(*parsed) : std::nullopt;
 }

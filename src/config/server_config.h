@@ -134,6 +134,8 @@ class ServerConfig {
 
   LameDuck lame_duck() const;
 
+  std::optional<bool> feature_flag(const std::string& name) const;  // nullopt if it is not set
+
   // Returns a top-level duration setting, written either as "30s" or as a number of seconds.
   base::nanoseconds duration(const std::string& key, base::nanoseconds fallback) const;
 

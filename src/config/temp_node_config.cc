@@ -14,7 +14,7 @@
 #include "platform/platform.h"
 #include "platform/temp_node_neighbor.h"
 #include "release/complete_releases.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -62,15 +62,16 @@ std::string ipv6_notation(const std::string& host) {
   return ::inet_pton(AF_INET, host.c_str(), &address) == 1 ? "::ffff:" + host : host;
 }
 
-bool temp_node_has(const rules::Change& change, const plan::Plan& plan) {
+bool temp_node_has(const rules::Behavior& behavior, const plan::Plan& plan) {
   const auto release = release::release_of_temp(plan);
-  return release && change.is_in(release->version);
+  return release && behavior.is_in(release->version);
 }
 
 // Returns the route addresses of all servers in a cluster, including excluded servers. If connecting
 // at discovery would permanently disable a configured route, the temporary node waits for the timer.
 Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
-  const bool connects_at_discovery = temp_node_has(rules::kRedialsDiscoveredRoute, plan);
+  const bool connects_at_discovery =
+      temp_node_has(rules::Behavior("redials-discovered-route"), plan);
   auto servers = plan.nodes_of_cluster(cluster);
   for (const auto& excluded : plan.excluded_nodes) {
     if (plan.cluster_of(excluded.name) == cluster) servers.push_back(&excluded);
@@ -225,7 +226,7 @@ bool opens_with_system_account(const ServerConfig& config, const plan::Plan& pla
   if (is_open(config) || config.has_no_auth_user() ||
       std::ranges::any_of(config.accounts(), is_of_applications))
     return false;
-  return !temp_node_has(rules::kClosesGlobalAccount, plan);
+  return !temp_node_has(rules::Behavior("closes-global-account"), plan);
 }
 
 }  // namespace
@@ -271,12 +272,14 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
   }
   TRY(findings::refusal(confined, plan.policy.accept));
 
-  if (!plan.temp_node->binary.empty() && rules::kClosesGlobalAccount.is_in(plan.release.version) &&
+  if (!plan.temp_node->binary.empty() &&
+      rules::Behavior("closes-global-account").is_in(plan.release.version) &&
       !config.accounts().empty() && opens_with_system_account(config, plan)) {
     TRY(release::release_of_temp(plan));
     return Error(ErrorCode::refused,
-                 "with these accounts, a server before 2.10.2 admits clients without credentials; "
-                 "remove temp_node.binary, or point it at a newer version");
+                 rules::with_releases("with these accounts, only {closes-global-account} rejects "
+                                      "clients without credentials; "
+                                      "remove temp_node.binary, or point it at a newer version"));
   }
 
   if (can_share_temp_node(plan, configs, poller)) {

@@ -5,7 +5,7 @@
 #include "config/differences.h"
 #include "controller/mounted_config.h"
 #include "controller/pod_monitoring.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 
 #include <algorithm>
 
@@ -65,7 +65,7 @@ Result<void> check_reloadable(const config::ServerConfig& config, const Json& va
   const auto version = TRY(nats::Version::parse(varz["version"].text()));
   const auto facts =
       config::reload_facts(version, varz["jetstream"].find("config") != nullptr, config, {});
-  const auto reasons = rules::predict_reload(rules::built_in_rules(), facts).restart_reasons;
+  const auto reasons = rules::predict_reload(rules::catalog(), facts).restart_reasons;
   if (reasons.empty()) return {};
   return Error(ErrorCode::refused, "this version has " + reasons.front());
 }

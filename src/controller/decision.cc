@@ -47,7 +47,7 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
 }
 
 std::string find_unknown_id(const std::vector<std::string>& entries) {
-  static const auto catalog = commands::finding_catalog();
+  const auto catalog = commands::finding_catalog();
   for (const auto& entry : entries) {
     auto id = findings::id_of(entry);
     if (!std::ranges::contains(catalog, id, &findings::Description::id)) return id;

@@ -76,6 +76,8 @@ std::string contact_problem(const JetStreamContext& jetstream,
                             const nats::RaftPeer& peer,
                             const std::string& leader) {
   if (peer.offline) return fmt::format("leader {} reports the peer as offline", leader);
+  if (peer.pending)
+    return fmt::format("leader {} reports the peer as pending, without a vote", leader);
   if (peer.active >= kMaxPeerSilence) {
     return fmt::format(
         "no contact with leader {} for {}", leader, base::format_seconds(peer.active));

@@ -16,6 +16,7 @@ void describe_fields(V& v, T& x) {
   v.always("active", x.active);
   v.omit_empty("lag", x.lag);
   v.always("peer", x.peer);
+  v.omit_empty("pending", x.pending);
 }
 
 template <class V, Is<RaftGroup> T>
@@ -24,6 +25,7 @@ void describe_fields(V& v, T& x) {
   v.omit_empty("raft_group", x.raft_group);
   v.omit_empty("leader", x.leader);
   v.omit_empty("replicas", x.replicas);
+  v.always("desired", x.desired);
 }
 
 template <class V, Is<MetaCluster> T>

@@ -30,6 +30,7 @@ struct RaftPeer {
   base::nanoseconds active{};  // time since the last contact
   std::uint64_t lag = 0;       // number of missing log entries
   std::string peer = {};       // peer ID; derived from the server name, so it survives restarts
+  bool pending = false;  // 2.14.7+: assigned to the group, but without a vote, or being removed
 
   // Returns false if `name` is the placeholder "Server name unknown at this time (peerID: X)",
   // which a restarted server reports until it hears from the peer.
@@ -43,6 +44,8 @@ struct RaftGroup {
   std::string raft_group = {};          // 2.10+
   std::string leader = {};              // server_name; empty if the leader is unknown
   std::vector<RaftPeer> replicas = {};  // the peers other than the reporting server
+  // 2.14.7+: set until a move or scaling is complete. The config shows the new replica count at once.
+  std::optional<base::Json> desired = {};
 };
 
 // The JetStream meta group, which stores the definitions and placement of all streams and
@@ -190,7 +193,7 @@ struct JetStreamConfig {
 struct Jsz {
   std::string server_id = {};
   base::WallTime now{};
-  // Whether JetStream is disabled. Also true if the server is in lame duck mode (2.10.2+) or has
+  // Whether JetStream is disabled. Also true in lame duck mode of some versions, or if the server has
   // been removed from the meta group.
   bool disabled = false;
   std::uint64_t memory = 0;

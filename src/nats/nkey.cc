@@ -71,7 +71,18 @@ struct Seed {
   std::string key;  // private key
 };
 
+// "SUPQ2…". Source: the README of nats-io/nkeys 0.5.1.
+bool is_post_quantum_seed(std::string_view text) {
+  constexpr std::size_t kLength = 61;
+  return text.size() == kLength && text.starts_with('S') && text.substr(2).starts_with("PQ");
+}
+
 base::Result<Seed> read_seed(std::string_view seed) {
+  if (is_post_quantum_seed(seed)) {
+    return Error(ErrorCode::invalid,
+                 "natsctl does not support post-quantum (ML-DSA) keys yet; give it a user with an "
+                 "Ed25519 key, or omit the credentials and name a monitoring URL");
+  }
   const auto bytes = from_base32(seed);
   if (!bytes || bytes->size() != kSeedBytes) {
     return Error(ErrorCode::invalid, "invalid nkey seed: expected 58 characters that start with S");
@@ -194,7 +205,8 @@ base::Result<std::string> nkey_open(std::string_view seed,
 base::Result<std::string> seed_in(std::string_view text) {
   for (const auto& line : base::split(text, '\n')) {
     const auto candidate = base::trim(line);
-    if (candidate.size() == kSeedLength && candidate.starts_with("S"))
+    if ((candidate.size() == kSeedLength && candidate.starts_with("S")) ||
+        is_post_quantum_seed(candidate))
       return std::string(candidate);
   }
   return Error(ErrorCode::invalid, "no nkey seed found: expected 58 characters that start with S");

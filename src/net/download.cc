@@ -15,7 +15,9 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <filesystem>
 #include <future>
+#include <optional>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -274,6 +276,27 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
   }
 }
 
+// Lets another thread cancel this thread's waits and requests until the end of the scope.
+class CancelScope {
+ public:
+  void cancel() { source_.request_stop(); }
+
+  // Returns whether cancel() was called, and the outer context was not canceled.
+  bool has_canceled() const { return source_.stop_requested() && !outer_.stop_requested(); }
+
+ private:
+  base::WaitContext inner_context() const {
+    auto context = base::wait_context();
+    context.stop = source_.get_token();
+    return context;
+  }
+
+  std::stop_source source_;
+  const std::stop_token outer_ = base::wait_context().stop;
+  const std::stop_callback<std::function<void()>> on_stop_{outer_, [this] { cancel(); }};
+  const base::WaitScope scope_{inner_context()};
+};
+
 // Requests one URL of a download, and cancels the request if it stalls. A timeout for each read
 // would never end a server that sends a byte now and then.
 Result<HttpResponse> request_unless_stalled(const Url& url, const DownloadRequest& request) {
@@ -281,14 +304,10 @@ Result<HttpResponse> request_unless_stalled(const Url& url, const DownloadReques
   auto& clock = base::current_clock();
   const auto started = clock.now();
   std::atomic<std::size_t> received = 0;
-  std::stop_source cancel;
-  auto context = base::wait_context();
-  const auto outer_stop = std::exchange(context.stop, cancel.get_token());
-  const std::stop_callback on_stop(outer_stop, [&] { cancel.request_stop(); });
-  const base::WaitScope scope(context);
+  CancelScope scope;
   const base::Thread watch([&](const std::stop_token& done) {
     for (std::size_t before = 0; clock.wait(request.stall_time, done); before = received) {
-      if (static_cast<double>(received - before) < min_bytes) cancel.request_stop();
+      if (static_cast<double>(received - before) < min_bytes) scope.cancel();
     }
   });
 
@@ -301,17 +320,49 @@ Result<HttpResponse> request_unless_stalled(const Url& url, const DownloadReques
                                .max_response_bytes = request.max_bytes,
                                .max_duration = kMaxDuration,
                                .on_progress = on_progress});
-  if (response || outer_stop.stop_requested()) return response;
-  if (cancel.stop_requested())
+  if (response) return response;
+  if (scope.has_canceled())
     return Error(ErrorCode::timeout, "stalled past " + base::limits::kDownloadStall.text());
   if (clock.now() - started >= kMaxDuration)
     return Error(ErrorCode::timeout, "not complete within " + base::limits::kDownloadTime.text());
   return response;
 }
 
-}  // namespace
+// Source: RFC 3986, section 5.2.
+std::string resolve_location(const Url& url, std::string location) {
+  location.erase(std::min(location.find('#'), location.size()));
+  const auto query = std::min(location.find('?'), location.size());
+  const auto path = location.substr(0, query);
+  if (path.contains("://")) return location;
+  if (path.starts_with("//")) return url.scheme() + ":" + location;
+  std::filesystem::path resolved = url.path.substr(0, url.path.find('?'));
+  if (!path.empty()) resolved.replace_filename(path);
+  return url.origin + resolved.lexically_normal().string() + location.substr(query);
+}
 
-Result<Download> download(const DownloadRequest& request) {
+// Returns how long a busy server asks to wait. A date counts as a few seconds.
+std::optional<std::chrono::seconds> retry_delay(const HttpResponse& response) {
+  constexpr std::int64_t kDefaultSeconds = 5;
+  constexpr std::int64_t kMaxSeconds = 60;
+  if ((response.status != 429 && response.status != 503) || response.retry_after.empty()) return {};
+  const auto number = base::parse_int(base::trim(response.retry_after));
+  const auto seconds = number ? *number : kDefaultSeconds;
+  if (seconds < 0 || seconds > kMaxSeconds) return {};
+  return std::chrono::seconds(seconds);
+}
+
+Result<HttpResponse> request_unless_busy(const Url& url, const DownloadRequest& request) {
+  constexpr int kMaxRetries = 3;
+  for (int retries = 0;; ++retries) {
+    auto response = TRY(request_unless_stalled(url, request));
+    const auto delay = retry_delay(response);
+    if (!delay || retries == kMaxRetries) return response;
+    TRY(base::wait_until({url.host + " is busy; waiting to try again", *delay},
+                         [] { return false; }));
+  }
+}
+
+Result<Download> follow_redirects(const DownloadRequest& request) {
   constexpr int kMaxRedirects = 10;
   auto address = request.url;
   for (int i = 0; i <= kMaxRedirects; ++i) {
@@ -322,18 +373,30 @@ Result<Download> download(const DownloadRequest& request) {
       return Error(ErrorCode::refused, url.origin + " is not encrypted");
 
     base::log::debug("download {}", base::redacted_url(address));
-    auto response = TRY(request_unless_stalled(url, request));
-    address = response.location;
-    if (response.status / 100 != 3 || address.empty())
+    auto response = TRY(request_unless_busy(url, request));
+    if (response.status / 100 != 3 || response.location.empty())
       return Download{response.status, std::move(response.body)};
 
-    if (address.starts_with('/')) address.insert(0, url.origin);
+    address = resolve_location(url, response.location);
     if (url.is_tls() && !address.starts_with(kHttps)) {
       return Error(ErrorCode::protocol,
                    "redirected to " + split_url(address).origin + ", which is not encrypted");
     }
   }
   return Error(ErrorCode::protocol, "too many redirects");
+}
+
+}  // namespace
+
+Result<Download> download(const DownloadRequest& request) {
+  if (!request.timeout) return follow_redirects(request);
+  CancelScope scope;
+  const base::Thread timer([&](const std::stop_token& done) {
+    if (base::current_clock().wait(*request.timeout, done)) scope.cancel();
+  });
+  auto result = follow_redirects(request);
+  if (result || !scope.has_canceled()) return result;
+  return Error(ErrorCode::timeout, "no response within " + base::format_duration(*request.timeout));
 }
 
 bool is_http_url(const std::string& url) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace net {
@@ -21,6 +22,7 @@ struct DownloadRequest {
       [](std::uint64_t, std::uint64_t) {};
   // The download fails if it receives less than 1 KiB per second for this long.
   base::nanoseconds stall_time = std::chrono::seconds(base::limits::kDownloadStall.value);
+  std::optional<base::nanoseconds> timeout = {};  // for everything, with redirects and retries
 };
 
 struct Download {
@@ -33,6 +35,7 @@ struct Download {
 // $https_proxy, $http_proxy, $all_proxy and $no_proxy as curl does, for HTTP and SOCKS 5 proxies. Fails
 // if it stalls, or at limits::kDownloadTime. Can be canceled through the thread's WaitContext. Thread-safe.
 //
+// Tries again up to three times after a 429 or 503 whose Retry-After is at most a minute.
 // Returns ErrorCode::refused only if the URL uses plain HTTP and the request does not allow that.
 base::Result<Download> download(const DownloadRequest& request);
 

@@ -178,7 +178,8 @@ HttpResponse send(httplib::ClientImpl& client, const HttpRequest& request, std::
     body += std::exchange(*part, {});
   return {.status = result->status,
           .body = std::move(body),
-          .location = result->get_header_value("Location")};
+          .location = result->get_header_value("Location"),
+          .retry_after = result->get_header_value("Retry-After")};
 }
 
 HttpResponse dial_failure_response(const base::Error& error) {

@@ -45,6 +45,7 @@ struct HttpResponse {
   int status = 0;
   std::string body = {};      // response body, or the error message on failure
   std::string location = {};  // redirect target
+  std::string retry_after = {};
 };
 
 // An HTTP client that limits response size and duration, to protect against broken or malicious

@@ -77,6 +77,7 @@ class ClusterComparison {
 
   Report run() {
     if (!wait_for_both("startup", wait_for_routes, kStartTimeout)) return std::move(report_);
+    report_.target_varz = fetch_target_varz();
     bool has_jetstream = false;
     {
       // The core operations run during the election.
@@ -108,6 +109,14 @@ class ClusterComparison {
                                      .target = "none (" + ready[1].error().what + ")"});
     }
     return ready[0] && ready[1];
+  }
+
+  base::Json fetch_target_varz() const {
+    Exercise test(*clusters_[1], {}, "VARZ", {kStartTimeout, kStartTimeout});
+    const auto filter = base::Json::object({{"server_name", TestCluster::server_name(0)}});
+    const auto response = base::Json::parse(
+        test.connect(0, kSystemUser).request("$SYS.REQ.SERVER.PING.VARZ", filter.dump()).data);
+    return response ? (*response)["data"] : base::Json();
   }
 
   std::string elapsed() const {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/json.h"
 #include "parity/comparison.h"
 #include "parity/test_cluster.h"
 #include "platform/test_servers.h"
@@ -25,6 +26,7 @@ struct Report {
   std::vector<std::string> undecided = {};    // operations that could not be compared
   std::string crash = {};                     // how a server exited because of the target
   std::string obstacle = {};                  // why nothing was tested
+  base::Json target_varz = {};                // of a test server, whose config sets no feature flag
 };
 
 // Waits for two clusters that have just been started, runs the operations on both, and compares the

@@ -156,7 +156,7 @@ const MapSchema<Release>& release_map() {
       key<Release>("version",
                    &Release::version,
                    version_value(),
-                   "Version that every node runs after the upgrade: 2.14.7, 2.14 or latest; "
+                   "Version that every node runs after the upgrade: 2.15.4, 2.15 or latest; "
                    "default: that of --to, `binary` or `image`, or else the running version"),
       key<Release>("binary",
                    &Release::binary,

@@ -60,7 +60,7 @@ base::Result<std::string> read_version(std::string_view text) {
   const auto series = nats::Version::parse(word + ".0");
   if (series && series->suffix.empty() && series->build.empty()) return word;
   return invalid_value(
-      fmt::format("'{}' is not a version; expected a value such as 2.14.7, 2.14 or latest", text));
+      fmt::format("'{}' is not a version; expected a value such as 2.15.4, 2.15 or latest", text));
 }
 
 base::Result<std::vector<std::string>> read_versions(const std::vector<std::string>& texts) {

@@ -31,7 +31,7 @@ base::Result<std::string> look_up_variable(const std::string& name, const Variab
   if (name == "release.version")
     return base::Error(
         base::ErrorCode::invalid,
-        "{release.version} requires a full version in release.version, such as 2.14.7");
+        "{release.version} requires a full version in release.version, such as 2.15.4");
   std::vector<std::string> known;
   for (const auto& [word, value] : variables.values)
     known.push_back("{" + word + "}");

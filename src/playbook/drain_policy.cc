@@ -2,7 +2,7 @@
 #include "playbook/drain_policy.h"
 
 #include "playbook/playbook.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <chrono>
 #include <cmath>
@@ -46,7 +46,7 @@ DrainMethod choose_drain_method(std::int64_t total_clients, bool has_costly_auth
 }
 
 bool can_disconnect_clients(const std::string& version) {
-  return rules::kKickRequest.is_in(version);
+  return rules::Behavior("kick-request").is_in(version);
 }
 
 bool can_drain_in_batches(const plan::Policy::Drain& drain,

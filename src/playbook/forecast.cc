@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "playbook/playbook.h"
 #include "playbook/scaling_window.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <bit>
@@ -50,7 +50,7 @@ nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
 }
 
 int leader_rounds(const std::string& version, std::size_t groups) {
-  return rules::kPreferredLeader.is_missing_in(version) ? std::bit_width(groups) : 1;
+  return rules::Behavior("preferred-leader").is_missing_in(version) ? std::bit_width(groups) : 1;
 }
 
 // Returns how many steps with the step's effect share the scaling, or 0 if it is not one of them.
@@ -132,7 +132,7 @@ base::nanoseconds copy_time(const plan::Replication& replication) {
 base::nanoseconds time_to_reopen_store(const plan::NodeView& node) {
   const auto groups = static_cast<std::int64_t>(node.groups);
   const auto consumers = groups - static_cast<std::int64_t>(node.streams);
-  return shutdown_time(rules::kSlowShutdown.is_in(node.version) ? consumers : 0) +
+  return shutdown_time(rules::Behavior("slow-shutdown").is_in(node.version) ? consumers : 0) +
          kTimePerGroup * groups + kTimePerSubject * static_cast<std::int64_t>(node.subjects) +
          transfer_time(node.stored, kLoadedBytesPerSecond);
 }

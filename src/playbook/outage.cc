@@ -16,12 +16,15 @@ namespace {
 constexpr base::nanoseconds kRestartOfEmptyServer = std::chrono::seconds(1);
 constexpr base::nanoseconds kBatchInLameDuckMode = std::chrono::milliseconds(500);
 
+// Returns how long the streams of the node are offline in lame duck mode.
 base::nanoseconds lame_duck_time(const plan::Plan& plan,
                                  const Steps& steps,
                                  const plan::ClusterView& view,
                                  const std::string& node) {
   // natsctl stops a single server right after notifying its clients.
   if (view.nodes.at(node).remotes == 0) return {};
+  if (rules::Behavior("lame-duck-stops-jetstream").is_missing_in(view.nodes.at(node).version))
+    return {};
 
   auto failover = plan::Failover::immediate;
   for (const auto& [name, server] : view.nodes) {
@@ -53,7 +56,9 @@ plan::ShortOutages find_unscaled_members(const plan::Plan& plan, const plan::Clu
     versions.insert(node.version);
     if (plan.is_member(name) && node.remotes > 0) outages[name] = kOutageNotEstimated;
   }
-  if (plan.policy.jetstream.keep_online || !rules::has_crash_window(versions)) return {};
+  if (plan.policy.jetstream.keep_online ||
+      rules::find_scaling_obstacle({.running = versions, .is_avoidable = true}).empty())
+    return {};
   return outages;
 }
 

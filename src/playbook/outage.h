@@ -7,9 +7,9 @@
 
 // Estimates how long the R1 and R2 streams of a server are offline while it restarts. No I/O.
 //
-// A server shuts JetStream down as soon as it enters lame duck mode. The outage therefore has three
-// parts: the time that lame duck mode needs for the remaining clients, the platform's time to
-// restart the server, and the recovery of the store. tests/bench/README.md has the measurements.
+// The outage has three parts: the time that lame duck mode needs for the remaining clients, if the
+// server stops JetStream first (lame-duck-stops-jetstream), the platform's time to restart the
+// server, and the recovery of the store. tests/bench/README.md has the measurements.
 namespace playbook {
 
 // Client libraries wait this long for an ack by default. Up to here, an outage disrupts applications
@@ -20,7 +20,7 @@ inline constexpr base::nanoseconds kMaxShortOutage = std::chrono::seconds(5);
 inline constexpr std::chrono::seconds kOutageNotEstimated{};
 
 // Returns the clustered members with kOutageNotEstimated if the versions of the run make scaling unsafe
-// (rules::has_crash_window), unless the operator has chosen the streams to scale.
+// (scaling-can-lose-data), unless the operator has chosen the streams to scale.
 plan::ShortOutages find_unscaled_members(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Returns the members whose streams are not scaled merely to keep them online: those that `steps` can

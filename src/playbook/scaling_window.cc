@@ -30,7 +30,7 @@ bool can_scale_per_server(const plan::Plan& plan, const plan::ClusterView& view)
   for (const auto& [name, node] : view.nodes) {
     if (node.jetstream) versions.insert(node.version);
   }
-  return rules::can_scale_while_mixed(versions);
+  return rules::find_scaling_obstacle({.running = versions, .is_amid_rollout = true}).empty();
 }
 
 Playbook scale_for_whole_run(Playbook playbook) {

@@ -2,7 +2,7 @@
 #include "playbook/temp_node_choice.h"
 
 #include "plan/temp_node.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -35,7 +35,8 @@ TempNodeChoice choose_by_cluster_size(const plan::Plan& plan, const plan::Cluste
                         members.front()->name)};
   }
   // A restarted member dials its peer at once, but not the temporary node (config::routes_to).
-  const bool connects_late = rules::kRedialsDiscoveredRoute.is_missing_in(plan.release.version);
+  const bool connects_late =
+      rules::Behavior("redials-discovered-route").is_missing_in(plan.release.version);
   if (members.size() < kMinNodesWithoutTempNode && !(connects_late && view.total_clients() > 0))
     return {true, name + " is used: otherwise a restart would leave only one server running"};
   return {false,

@@ -16,7 +16,7 @@
 #include "rehearsal/consumer_progress.h"
 #include "rehearsal/stream_copies.h"
 #include "rehearsal/stream_ledger.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <array>
@@ -819,13 +819,13 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
 
 // Returns whether the running or the target version confirms an ack before replicating it.
 bool has_early_confirmations(const plan::Plan& sandbox) {
-  const auto& change = rules::kAcknowledgmentIsReplicated;
+  const rules::Behavior early("confirms-acks-early");
   cluster::Poller poller(base::current_clock());
   for (const auto& node : sandbox.nodes)
     poller.add(node);
-  return change.is_missing_in(sandbox.release.version) ||
+  return early.is_in(sandbox.release.version) ||
          std::ranges::any_of(poller.fetch().nodes, [&](const auto& node) {
-           return node.second.varz && change.is_missing_in(node.second.varz->version);
+           return node.second.varz && early.is_in(node.second.varz->version);
          });
 }
 
@@ -971,8 +971,9 @@ std::string DataReport::sentence() const {
                            ? "nothing was lost, changed or redelivered"
                            : fmt::format(
                                  "nothing was lost or changed; leader elections caused redelivery "
-                                 "of {}, which is normal before 2.10.16",
-                                 base::count_of(early_repeats, "message"));
+                                 "of {}, which is normal on {}",
+                                 base::count_of(early_repeats, "message"),
+                                 rules::Behavior("confirms-acks-early").releases());
   return fmt::format("{} and {}: the servers confirmed {} messages and {} acks; {}",
                      base::count_of(streams, "stream"),
                      base::count_of(consumers, "consumer"),

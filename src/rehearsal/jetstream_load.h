@@ -78,7 +78,7 @@ class JetStreamLoad {
   // cases, where it is only counted:
   // - The ack was confirmed during one of the `unreliable` periods.
   // - The ack was confirmed just before a leader election, by a server version that confirms acks
-  //   before replicating them (rules::kAcknowledgmentIsReplicated).
+  //   before replicating them (confirms-acks-early).
   base::Result<DataReport> finish(cluster::Poller& poller,
                                   const std::stop_token& stop,
                                   const std::vector<Period>& unreliable = {});

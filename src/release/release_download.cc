@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "base/units.h"
+#include "base/workers.h"
 #include "net/download.h"
 #include "plan/values.h"
 #include "platform/go_arch.h"
@@ -26,6 +27,7 @@
 #include <fstream>
 #include <mutex>
 #include <optional>
+#include <ranges>
 #include <regex>
 #include <set>
 #include <system_error>
@@ -108,10 +110,36 @@ bool may_use_plain_http(const DownloadOptions& options) {
   return options.allows_plain_http || !options.sha256.empty();
 }
 
+bool lists_references(const std::string& text) {
+  return text.contains(" refs/");
+}
+
+// A tag exists before the files of its release do. Only the newest tags of the last two series can
+// be that recent.
+void drop_unpublished(std::vector<nats::Version>& tags,
+                      const std::string& base_url,
+                      std::optional<base::nanoseconds> timeout) {
+  const auto is_older = [&](const nats::Version& tag) { return tag.minor != tags.back().minor; };
+  std::vector recent = {tags.back()};
+  if (const auto older = std::ranges::find_last_if(tags, is_older)) recent.push_back(older.front());
+  const auto statuses =
+      base::map_concurrently(recent, recent.size(), [&](const nats::Version& tag) {
+        const auto file =
+            net::download({.url = fmt::format("{}/v{}/{}", base_url, tag.text(), kChecksums),
+                           .max_bytes = base::limits::kChecksums.value,
+                           .allows_plain_http = true,
+                           .timeout = timeout});
+        return file ? file->status : 0;
+      });
+  for (const auto& [tag, status] : std::views::zip(recent, statuses)) {
+    if (status == 404 && tags.size() > 1) std::erase(tags, tag);
+  }
+}
+
 // Returns the versions of all words like v2.14.7. In git's list of references, only tags count: a
 // branch such as release/v2.14.8 exists weeks before its release.
 std::vector<nats::Version> tags_in(const std::string& text) {
-  const bool lists_references = text.contains(" refs/");
+  const bool is_from_git = lists_references(text);
   const auto is_in_word = [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '+';
   };
@@ -119,7 +147,7 @@ std::vector<nats::Version> tags_in(const std::string& text) {
   for (auto at = text.begin(); at != text.end();) {
     const auto end = std::find_if_not(at, text.end(), is_in_word);
     const std::string_view before(text.begin(), at);
-    if (*at == 'v' && (!lists_references || before.ends_with(" refs/tags/"))) {
+    if (*at == 'v' && (!is_from_git || before.ends_with(" refs/tags/"))) {
       const auto version = nats::Version::parse(std::string(at, end));
       if (version && version->suffix.empty()) versions.insert(*version);
     }
@@ -403,13 +431,17 @@ Result<SuppliedBinary> open_supplied_binary(const fs::path& file, const std::str
   return SuppliedBinary{unpacked, digest, version};
 }
 
-Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options) {
+Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options,
+                                                 std::optional<base::nanoseconds> timeout) {
+  const auto started = base::current_clock().now();
   const auto base_url = TRY(base_url_of(options));
   const auto url = base_url == kOfficialReleases ? kOfficialTags : base_url + "/";
   if (options.on_progress)
     options.on_progress("looking up the releases at " + url.substr(0, url.find(".git/")));
-  const auto list = net::download(
-      {.url = url, .max_bytes = base::limits::kReleaseList.value, .allows_plain_http = true});
+  const auto list = net::download({.url = url,
+                                   .max_bytes = base::limits::kReleaseList.value,
+                                   .allows_plain_http = true,
+                                   .timeout = timeout});
   if (!list) {
     const bool is_canceled = list.error().code == ErrorCode::canceled;
     return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
@@ -418,6 +450,8 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
   auto versions = list->status == 200 ? tags_in(list->body) : std::vector<nats::Version>();
   if (versions.empty())
     return Error(ErrorCode::io, fmt::format("{} lists no releases (status {})", url, list->status));
+  if (timeout) *timeout -= base::current_clock().now() - started;
+  if (lists_references(list->body)) drop_unpublished(versions, base_url, timeout);
   return versions;
 }
 

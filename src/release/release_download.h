@@ -2,10 +2,12 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/units.h"
 #include "nats/version.h"
 
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -85,8 +87,9 @@ base::Result<SuppliedBinary> open_supplied_binary(const std::filesystem::path& f
 
 // Returns the stable releases available from the mirror, oldest first. The mirror's base URL must
 // serve text containing names like v2.14.7, such as a directory index. Fails with ErrorCode::io
-// otherwise.
-base::Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options = {});
+// otherwise, or after `timeout`.
+base::Result<std::vector<nats::Version>> list_releases(
+    const DownloadOptions& options = {}, std::optional<base::nanoseconds> timeout = {});
 
 // Resolves "latest" to the newest version, and a minor version such as "2.12" to its latest patch
 // release. A full version is returned as is, without network access. Fails with ErrorCode::invalid

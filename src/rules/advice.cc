@@ -9,7 +9,9 @@
 
 namespace rules {
 
-std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
+std::optional<Advice> advise(const Rules& rules,
+                             const Facts& facts,
+                             const base::Result<std::vector<nats::Version>>& listed) {
   const auto running = running_releases(facts);
   if (running.empty()) return std::nullopt;
 
@@ -27,10 +29,18 @@ std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
   if (advice.advisories.size() > advice.unfixed.size())
     advice.smallest_fix = first_release_without_advisories(rules, facts);
 
+  const auto releases = listed ? *listed : std::vector<nats::Version>();
+  if (!listed) advice.list_error = listed.error().what;
+  if (!releases.empty()) advice.newest = releases.back();
+
   std::vector<nats::Version> supported;
   for (const auto& series : rules.series) {
-    if (series.is_supported && series_number(series.last) >= series_number(*running.rbegin()))
-      supported.push_back(last_known_release(rules, series));
+    if (!series.is_supported || series_number(series.last) < series_number(*running.rbegin()))
+      continue;
+    auto& last = supported.emplace_back(last_known_release(rules, series));
+    for (const auto& release : releases) {
+      if (series_number(release) == series_number(last)) last = std::max(last, release);
+    }
   }
   std::stable_partition(supported.begin(), supported.end(), [&](const nats::Version& release) {
     return !is_exposed(rules, facts, release);

@@ -29,20 +29,6 @@ Advisories select_advisories(const Rules& rules, const Predicate& is_selected) {
   return selected;
 }
 
-// Oldest first. Patch numbers have no gaps.
-std::vector<Version> releases_of_catalog(const Rules& rules) {
-  auto last_patches = rules.fixes;
-  for (const auto& series : rules.series)
-    last_patches.push_back(series.last);
-  std::set<Version> releases;
-  for (const auto& last : last_patches) {
-    if (series_number(last) < series_number(rules.series.front().last)) continue;
-    for (int patch = 0; patch <= last.patch; ++patch)
-      releases.insert({last.major, last.minor, patch});
-  }
-  return {releases.begin(), releases.end()};
-}
-
 }  // namespace
 
 bool has_name(const Advisory& advisory, std::string_view name) {
@@ -80,21 +66,6 @@ AdvisoryChange compare_advisories(const Rules& rules,
           rules, [&](const auto& one) { return !is_open(one) && one.affects.contains(target); })};
 }
 
-std::vector<AffectedReleases> affected_releases(const Rules& rules, const Advisory& advisory) {
-  std::vector<AffectedReleases> spans;
-  for (const auto& release : releases_of_catalog(rules)) {
-    const bool is_in_span = !spans.empty() && !spans.back().fixed;
-    if (!advisory.affects.contains(release)) {
-      if (is_in_span) spans.back().fixed = release;
-    } else if (is_in_span) {
-      spans.back().last = release;
-    } else {
-      spans.push_back({release, release});
-    }
-  }
-  return spans;
-}
-
 Version last_known_release(const Rules& rules, const Series& series) {
   auto last = series.last;
   for (const auto& fix : rules.fixes) {
@@ -104,14 +75,14 @@ Version last_known_release(const Rules& rules, const Series& series) {
 }
 
 bool has_fix(const Rules& rules, const Advisory& advisory, const Version& version) {
-  return std::ranges::any_of(releases_of_catalog(rules), [&](const Version& release) {
+  return std::ranges::any_of(rules.releases(), [&](const Version& release) {
     return release >= version && !advisory.affects.contains(release);
   });
 }
 
 std::optional<Version> first_release_without_advisories(const Rules& rules, const Facts& facts) {
   const auto running = running_releases(facts);
-  for (const auto& release : releases_of_catalog(rules)) {
+  for (const auto& release : rules.releases()) {
     if (running.empty() || release < *running.rbegin()) continue;
     const auto is_avoidable = [&](const Advisory* one) {
       return has_fix(rules, *one, *running.rbegin());

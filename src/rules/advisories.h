@@ -34,15 +34,6 @@ AdvisoryChange compare_advisories(const Rules& rules,
                                   const std::set<nats::Version>& running,
                                   const nats::Version& target);
 
-// Consecutive releases of the catalog that an advisory affects.
-struct AffectedReleases {
-  nats::Version first;
-  nats::Version last;
-  std::optional<nats::Version> fixed = {};  // the next release; unset if the catalog has none
-};
-
-std::vector<AffectedReleases> affected_releases(const Rules& rules, const Advisory& advisory);
-
 // Returns the last patch release of the series that the catalog has reviewed, or that fixes an
 // advisory.
 nats::Version last_known_release(const Rules& rules, const Series& series);

@@ -9,8 +9,8 @@ namespace rules {
 // Replaces the result of catalog() for the lifetime of this object.
 using CatalogScope = base::ScopedEntry<Rules>;
 
-// Returns the built-in catalog, with the advisories of the operator's file if there is one (osv.h).
-// Use it wherever advisories matter. Thread-safe.
+// Returns the operator's catalog or else the built-in one, with the advisories of the operator's OSV
+// file if there is one (osv.h). Thread-safe.
 const Rules& catalog();
 
 }  // namespace rules

@@ -33,6 +33,7 @@ struct Condition {
   std::string name;
   std::string meaning;
   std::function<Matches(const ConditionInput&)> evaluate;
+  std::vector<std::string> words = {};  // the valid arguments; empty if it takes a pattern
 };
 
 // The conditions that can be used under `when` in rules.yaml.

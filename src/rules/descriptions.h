@@ -7,7 +7,7 @@
 
 namespace rules {
 
-// Returns every kind of finding that the built-in rules can raise. These are defined in rules.yaml,
+// Returns every kind of finding that the catalog's rules can raise. These are defined in rules.yaml,
 // so findings::all_kinds() does not include them.
 std::vector<findings::Description> descriptions();
 

@@ -9,6 +9,8 @@
 #include <optional>
 #include <set>
 
+#include <fmt/format.h>
+
 namespace rules {
 
 namespace {
@@ -64,6 +66,10 @@ bool releases_match(const Rule& rule, const Transition& transition) {
     case Kind::start:
     case Kind::config_key:
       return rule.to.contains(transition.to);
+    case Kind::unknown:
+      return is_upgrade &&
+             (rule.from.contains(transition.from) || rule.from.contains(transition.to)) &&
+             (rule.to.contains(transition.from) || rule.to.contains(transition.to));
   }
   return false;
 }
@@ -118,13 +124,31 @@ void add_sentence(std::string& text, const std::string& sentence) {
   text += text.empty() ? sentence : " " + sentence;
 }
 
-// Returns the finding with this ID, which is added if there is none yet.
+// Returns the finding with this ID and subject, which is added if there is none yet.
 findings::Finding& find_or_add_finding(findings::Findings& found,
-                                       const findings::Description& kind) {
-  const auto at = std::ranges::find(found, kind.id, &findings::Finding::id);
+                                       const findings::Description& kind,
+                                       const std::string& subject = {}) {
+  const auto at = std::ranges::find_if(
+      found, [&](const auto& one) { return one.id == kind.id && one.subject == subject; });
   if (at != found.end()) return *at;
-  found.push_back({.id = kind.id, .severity = kind.severity, .why = kind.why});
+  found.push_back({.id = kind.id, .severity = kind.severity, .subject = subject, .why = kind.why});
   return found.back();
+}
+
+// `own` is null for the parts of the catalog that are no rules.
+findings::Finding& add_unknown(findings::Findings& found,
+                               const Rules& rules,
+                               const Incompatibility* own,
+                               const std::vector<std::string>& parts) {
+  const auto& kind = *rules.find(kUnknownRule);
+  auto& finding = find_or_add_finding(found, kind.description, own ? own->description.id : "");
+  if (own == nullptr || own->description.severity == Severity::note)
+    finding.severity = Severity::note;
+  finding.remedy = kind.remedy;
+  add_sentence(finding.what,
+               fmt::format("natsctl does not understand {} in the catalog.",
+                           base::first_few(parts, kMaxMatches)));
+  return finding;
 }
 
 }  // namespace
@@ -142,6 +166,7 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
   const auto target = Version::parse(facts.target);
   if (!target) return found;
 
+  if (!rules.unknown.empty()) add_unknown(found, rules, nullptr, rules.unknown);
   const auto transitions = transitions_of(facts, *target);
   for (const auto& own : rules.incompatibilities) {
     for (const auto& rule : own.rules) {
@@ -152,6 +177,12 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
         if (!releases_match(rule, transition)) continue;
         const auto matches = find_matches(rules, rule, facts, transition);
         if (!matches) continue;
+        if (!rule.unknown.empty()) {
+          const auto names = matches->empty() ? "unknown" : *matches;
+          add_sentence(add_unknown(found, rules, &own, rule.unknown).what,
+                       "The rule says: " + expand_placeholders(rule.what, transition, names));
+          continue;
+        }
 
         const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));
         const bool has_own_remedy = &reported == &own && !rule.remedy.empty();

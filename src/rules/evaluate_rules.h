@@ -22,6 +22,7 @@ std::set<nats::Version> running_releases(const Facts& facts);
 //   config-blocks-rollback  only the running version rejects the config
 //   no-rollback             any other problem that would affect only a rollback
 //   no-automatic-rollback   a rollback error when the plan has `on_failure: rollback`
+//   unknown-rule            natsctl does not understand the whole rule, and the rest of it holds
 findings::Findings evaluate_rules(const Rules& rules, const Facts& facts);
 
 }  // namespace rules

@@ -31,9 +31,9 @@ enum class Bound { fixed, introduced, last_affected };
 
 using RangeEvent = std::pair<nats::Version, Bound>;
 
-// "0" precedes every version.
+// "0" precedes every version, even a pseudo-version.
 Result<nats::Version> read_osv_version(const Json& json) {
-  auto version = nats::Version::parse(json.text() == "0" ? "0.0.0" : json.text());
+  auto version = nats::Version::parse(json.text() == "0" ? "0.0.0-0" : json.text());
   if (version && version->patch <= kMaxPatch) return version;
   return invalid_osv(base::shortened(json.dump(), kMaxSummaryBytes) + " is not a version");
 }
@@ -59,13 +59,24 @@ struct AffectedVersions {
   std::vector<nats::Version> fixes = {};
 };
 
+// Go names a commit without an earlier tag like 0.0.0-20260102150405-abcdef123456, which says nothing
+// about releases. If it is newer than the catalog, no reviewed release has it.
+bool is_commit_after(const nats::Version& version, const std::string& date) {
+  constexpr std::size_t kTimeDigits = 14;
+  return version.suffix.find_first_not_of("0123456789") == kTimeDigits &&
+         version.suffix > base::replace_all(date, "-", "");
+}
+
 // A range without an end in the module of version 1 says nothing about version 2. Some entries list
 // the ranges of version 2 under that module, though.
-Result<void> add_osv_range(AffectedVersions& affected, const Json& range, bool is_first_module) {
+Result<void> add_osv_range(AffectedVersions& affected,
+                           const Json& range,
+                           bool is_first_module,
+                           const std::string& reviewed) {
   std::optional<nats::Version> first;
   for (const auto& [version, bound] : TRY(read_range_events(range))) {
     if (bound == Bound::introduced && !first) first = version;
-    if (bound == Bound::introduced || !first) continue;
+    if (bound == Bound::introduced || !first || is_commit_after(version, reviewed)) continue;
     affected.alternatives.push_back(fmt::format(
         ">={} {}{}", first->text(), bound == Bound::fixed ? "<" : "<=", version.text()));
     if (bound == Bound::fixed && version.suffix.empty()) affected.fixes.push_back(version);
@@ -81,7 +92,7 @@ bool is_nats_server(const Json& affected) {
   return name == kGoModule || name == kFirstGoModule;
 }
 
-Result<AffectedVersions> read_affected_versions(const Json& entry) {
+Result<AffectedVersions> read_affected_versions(const Json& entry, const std::string& reviewed) {
   AffectedVersions affected;
   for (const auto& package : entry["affected"].items()) {
     if (!is_nats_server(package)) continue;
@@ -90,7 +101,7 @@ Result<AffectedVersions> read_affected_versions(const Json& entry) {
     for (const auto& range : package["ranges"].items()) {
       if (range["type"].text() == "GIT") continue;
       has_versions |= !range["events"].items().empty();
-      TRY(add_osv_range(affected, range, is_first_module));
+      TRY(add_osv_range(affected, range, is_first_module, reviewed));
     }
     for (const auto& version : package["versions"].items()) {
       has_versions = true;
@@ -103,7 +114,7 @@ Result<AffectedVersions> read_affected_versions(const Json& entry) {
 
 // Only the entries from the GitHub Advisory Database have a rating.
 std::string read_osv_severity(const Json& entry) {
-  const auto word = base::lower(entry["database_specific"]["severity"].text());
+  const auto word = base::lower(base::trim(entry["database_specific"]["severity"].text()));
   if (word == "moderate") return "medium";
   return word == "critical" || word == "high" || word == "medium" || word == "low" ? word
                                                                                    : "unrated";
@@ -159,7 +170,7 @@ void merge_advisory(std::vector<Advisory>& advisories, Advisory added) {
 
 Result<void> add_osv_entry(Rules& rules, const Json& entry) {
   if (entry.find("withdrawn") != nullptr) return {};
-  const auto affected = TRY(read_affected_versions(entry));
+  const auto affected = TRY(read_affected_versions(entry, rules.reviewed));
   if (affected.alternatives.empty()) return {};
   merge_advisory(
       rules.advisories,

@@ -24,6 +24,7 @@ bool matches_word(const Json& value, std::string_view word) {
                                [&](const Json& item) { return matches_word(item, word); });
   }
   const auto text = value.is_text() ? value.text() : value.dump();
+  if (word.starts_with('~')) return text.contains(word.substr(1));
   return word.starts_with('^') ? text.starts_with(word.substr(1)) : text == word;
 }
 
@@ -55,6 +56,18 @@ bool matches_pattern(const Json& value, const Json& pattern) {
   return std::ranges::all_of(pattern.fields(), [&](const auto& field) {
     return matches_at(value, field.first, field.second);
   });
+}
+
+std::vector<std::string> find_unknown_operators(const Json& pattern) {
+  std::vector<std::string> words;
+  const auto word = pattern.text();
+  if (word.find_first_of("<=?@%&|") == (word.starts_with('!') ? 1U : 0U) || word.starts_with(">="))
+    words.push_back(word);
+  for (const auto& item : pattern.items())
+    words.append_range(find_unknown_operators(item));
+  for (const auto& [key, value] : pattern.fields())
+    words.append_range(find_unknown_operators(value));
+  return words;
 }
 
 Json settings_of(const nats::ConfigValue& config) {

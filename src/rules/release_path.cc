@@ -2,7 +2,7 @@
 #include "rules/release_path.h"
 
 #include "base/text.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 #include "rules/evaluate_rules.h"
 
 #include <algorithm>
@@ -49,6 +49,7 @@ bool has_clustered_jetstream(const Facts& facts) {
 
 bool is_exposed(const Rules& rules, const Facts& facts, const Version& release) {
   auto of_release = rules;
+  of_release.unknown.clear();
   for (auto& incompatibility : of_release.incompatibilities) {
     std::erase_if(incompatibility.rules, [&](const Rule& rule) {
       const bool is_own = rule.kind == Kind::bad_release || rule.kind == Kind::new_release ||
@@ -93,11 +94,11 @@ Hops recommended_hops(const Rules& rules, const Facts& facts) {
 }
 
 std::chrono::seconds time_to_settle(const std::string& previous, const std::string& hop) {
-  const auto is_crossed = [&](const Change& change) {
-    return change.is_missing_in(previous) && change.is_in(hop);
+  const auto is_crossed = [&](const Behavior& behavior) {
+    return behavior.is_missing_in(previous) && behavior.is_in(hop);
   };
-  const bool has_old_log =
-      is_crossed(kLeaderDecidesCompareAndSet) || is_crossed(kLeaderDecidesEveryWrite);
+  const bool has_old_log = is_crossed(Behavior("leader-decides-compare-and-set")) ||
+                           is_crossed(Behavior("leader-decides-every-write"));
   return std::chrono::seconds(has_old_log ? 185 : 0);
 }
 

@@ -3,6 +3,7 @@
 
 #include "rules/rule.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ struct ChangedKey {
 
 // Describes a pending config reload on one server. The reload rules in rules.yaml can match on each
 // change's `key` and `edit`, as well as on `has_jetstream`, `conf`, `file`, `clients`,
-// `has_discovered_gateways`, `has_leaf_nodes`, and `flags`: the keys in which `conf` and `file` differ.
+// `has_discovered_gateways`, `has_leaf_nodes`, `has_only_system_account`, and `flags`: the keys in which
+// `conf` and `file` differ.
 struct ReloadFacts {
   nats::Version version;
   std::vector<ChangedKey> changes = {};
@@ -28,6 +30,9 @@ struct ReloadFacts {
   std::vector<std::string> clients = {};  // the library languages of connected clients
   bool has_discovered_gateways = false;   // it connects to a cluster that its config does not list
   bool has_leaf_nodes = false;            // the cluster has a leaf node connection
+  bool has_only_system_account =
+      false;  // `accounts` has that one, so applications use the global one
+  std::optional<bool> can_reload = {};  // according to the server's binary, if it can be asked
 };
 
 struct ReloadPrediction {
@@ -35,8 +40,11 @@ struct ReloadPrediction {
   std::vector<std::string> caveats;          // limitations and side effects of the reload
 };
 
-// Predicts from `rules` whether the server can apply the config changes in `facts` without a
-// restart.
+// Predicts whether the server can apply the config changes in `facts` without a restart. The answer of
+// its binary decides, except for the reloads that `rules` knows to be harmful.
 ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts);
+
+// Returns the keys of a reload rule's pattern that name none of the facts.
+std::vector<std::string> find_unknown_reload_facts(const base::Json& pattern);
 
 }  // namespace rules

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <tuple>
 
 namespace rules {
@@ -87,6 +88,7 @@ const Incompatibility* Rules::find(std::string_view id) const {
 
 Rules Rules::only(Kind kind) const {
   auto selected = *this;
+  selected.unknown.clear();
   for (auto& incompatibility : selected.incompatibilities)
     std::erase_if(incompatibility.rules, [&](const Rule& rule) { return rule.kind != kind; });
   return selected;
@@ -109,8 +111,44 @@ const Series* Rules::series_of(const nats::Version& version) const {
 bool Rules::is_defective(const nats::Version& version) const {
   const auto* defects = find(kDefectiveRelease);
   return defects && std::ranges::any_of(defects->rules, [&](const Rule& rule) {
-           return rule.to.contains(version);
+           return rule.unknown.empty() && rule.to.contains(version);
          });
+}
+
+bool Rules::has_reviewed(const nats::Version& version) const {
+  const auto* own = series_of(version);
+  return own != nullptr && version.patch <= own->last.patch;
+}
+
+std::vector<nats::Version> Rules::releases() const {
+  auto last_patches = fixes;
+  for (const auto& one : series)
+    last_patches.push_back(one.last);
+  std::set<nats::Version> all;
+  for (const auto& last : last_patches) {
+    if (series_number(last) < series_number(series.front().last)) continue;
+    const auto* own = series_of(last);
+    for (int patch = 0; patch <= last.patch; ++patch) {
+      if (own == nullptr || !std::ranges::contains(own->untagged, patch))
+        all.insert({last.major, last.minor, patch});
+    }
+  }
+  return {all.begin(), all.end()};
+}
+
+std::vector<ReleaseSpan> Rules::spans_of(const Range& range) const {
+  std::vector<ReleaseSpan> spans;
+  for (const auto& release : releases()) {
+    const bool is_in_span = !spans.empty() && !spans.back().next;
+    if (!range.contains(release)) {
+      if (is_in_span) spans.back().next = release;
+    } else if (is_in_span) {
+      spans.back().last = release;
+    } else {
+      spans.push_back({release, release});
+    }
+  }
+  return spans;
 }
 
 std::string series_name(const nats::Version& version) {

@@ -5,6 +5,8 @@
 #include "findings/finding.h"
 #include "nats/version.h"
 
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,6 +52,7 @@ enum class Kind {
   start,             // any start of a version, including restarts and rollbacks
   new_release,       // the target version, unless every server already runs it
   config_key,        // a config that one of the two versions rejects
+  unknown,           // of a newer natsctl; `from` and `to` may each be either version
 };
 
 // One condition of a rule. For example, "jetstream: clustered" is the condition `jetstream` with
@@ -66,6 +69,9 @@ struct Rule {
   std::vector<When> when;
   std::string what;    // message template; may use {from}, {to} and {matches}
   std::string remedy;  // if empty, Incompatibility::remedy is used
+  // The parts that this natsctl does not understand, such as "the condition 'moon'". The other fields
+  // leave them out, and so match more than the whole rule would.
+  std::vector<std::string> unknown = {};
 };
 
 // A known compatibility problem, and the rules that detect it.
@@ -89,6 +95,7 @@ struct Milestone {
 struct Series {
   nats::Version last;  // the last patch release that the catalog has reviewed
   bool is_supported = false;
+  std::vector<int> untagged = {};  // patch numbers that were never released
 };
 
 struct Advisory {
@@ -109,6 +116,7 @@ struct ReloadRule {
   base::Json when;  // a pattern (pattern.h); null always matches
   Effect effect = Effect::reload;
   std::string what;  // optional message for the operator; {key} expands to the changed key
+  std::vector<std::string> unknown = {};  // as in Rule
 };
 
 // A deliberate change of a result that the test of the target compares (src/parity).
@@ -118,6 +126,13 @@ struct IntendedChange {
   std::vector<std::string> steps;  // whose results may differ
   std::string what;
   std::string source;
+};
+
+// Consecutive releases of the catalog.
+struct ReleaseSpan {
+  nats::Version first;
+  nats::Version last;
+  std::optional<nats::Version> next = {};  // unset if the catalog ends with `last`
 };
 
 struct Rules {
@@ -130,18 +145,26 @@ struct Rules {
   std::vector<ReloadRule> reload_keys;  // the first match applies
   std::vector<ReloadRule> reload_bugs;  // every match applies
   std::vector<IntendedChange> intended_changes;
+  std::map<std::string, Range, std::less<>> behaviors;  // see behavior.h
+  std::vector<std::string> unknown;                     // as in Rule, for everything but rules
 
   const Incompatibility* find(std::string_view id) const;
   Rules only(Kind kind) const;  // a copy without the rules of other kinds
   Milestone milestone_at(const nats::Version& version) const;
   const Series* series_of(const nats::Version& version) const;  // nullptr if unknown
   bool is_defective(const nats::Version& version) const;        // regardless of the cluster
+  bool has_reviewed(const nats::Version& version) const;
+
+  // Returns the reviewed releases, and those up to each of `fixes`. Oldest first.
+  std::vector<nats::Version> releases() const;
+  std::vector<ReleaseSpan> spans_of(const Range& range) const;
 };
 
 // The IDs of the rules that other code refers to.
 inline constexpr std::string_view kDefectiveRelease = "defective-release";
 inline constexpr std::string_view kUnknownRelease = "unknown-release";
 inline constexpr std::string_view kSeriesSkipped = "series-skipped";
+inline constexpr std::string_view kUnknownRule = "unknown-rule";
 
 // Returns the major and minor numbers of `version`, for example {2, 12} for 2.12.3.
 inline std::pair<int, int> series_number(const nats::Version& version) {

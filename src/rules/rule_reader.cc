@@ -1,24 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/rule_reader.h"
 
+#include "base/text.h"
 #include "base/yaml.h"
 #include "rules/conditions.h"
+#include "rules/pattern.h"
+#include "rules/reload_prediction.h"
 
+#include <algorithm>
 #include <cassert>
+#include <limits>
+
+#include <fmt/format.h>
 
 namespace rules {
 
 namespace {
 
+using Unknown = std::vector<std::string>;
+
+// Reads the keys of a map, and adds those that were not asked for to `unknown` at the end.
+class OpenMap {
+ public:
+  OpenMap(const base::Yaml& yaml, Unknown& unknown) : yaml_(yaml), map_(yaml), unknown_(unknown) {}
+
+  base::Yaml required(const std::string& key) { return map_.required(known_.emplace_back(key)); }
+
+  base::Yaml optional(const std::string& key) { return map_.optional(known_.emplace_back(key)); }
+
+  void finish() const {
+    if (yaml_.kind() != base::Yaml::Kind::map) return;
+    for (const auto& [key, value] : yaml_.fields()) {
+      const auto part = fmt::format("the key '{}'", key);
+      if (!std::ranges::contains(known_, key) && !std::ranges::contains(unknown_, part))
+        unknown_.push_back(part);
+    }
+  }
+
+ private:
+  const base::Yaml yaml_;
+  base::YamlMap map_;
+  Unknown& unknown_;
+  std::vector<std::string> known_;
+};
+
+// An unknown word gives the last choice.
 template <class E>
-E parse_enum(const base::Yaml& yaml, const std::vector<std::pair<std::string, E>>& choices) {
+E parse_enum(const base::Yaml& yaml,
+             const std::vector<std::pair<std::string, E>>& choices,
+             Unknown& unknown) {
   const auto text = yaml.text();
   for (const auto& [word, value] : choices) {
     if (word == text) return value;
   }
-  if (yaml.kind() == base::Yaml::Kind::scalar)
-    yaml.add_problem("'" + text + "' is not a valid value");
-  return choices.front().second;
+  unknown.push_back(fmt::format("the value '{}'", text));
+  return choices.back().second;
 }
 
 Range read_range(const base::Yaml& yaml) {
@@ -50,19 +86,34 @@ base::Json read_argument(const base::Yaml& yaml) {
   return argument;
 }
 
-std::vector<When> read_conditions(const base::Yaml& yaml) {
+void add_unknown_operators(Unknown& unknown, const base::Json& pattern) {
+  for (const auto& word : find_unknown_operators(pattern))
+    unknown.push_back(fmt::format("the pattern '{}'", word));
+}
+
+// Leaves out the conditions that this natsctl does not understand.
+std::vector<When> read_conditions(const base::Yaml& yaml, Unknown& unknown) {
   std::vector<When> when;
   if (!yaml) return when;
-  for (const auto& [name, argument] : yaml.fields()) {
-    when.push_back({name, read_argument(argument)});
-    if (!find_condition(name)) argument.add_problem("unknown condition '" + name + "'");
+  for (const auto& [name, value] : yaml.fields()) {
+    const auto before = unknown.size();
+    const auto argument = read_argument(value);
+    const auto* condition = find_condition(name);
+    if (condition == nullptr) {
+      unknown.push_back(fmt::format("the condition '{}'", name));
+    } else if (condition->words.empty()) {
+      add_unknown_operators(unknown, argument);
+    } else if (!std::ranges::contains(condition->words, argument.text())) {
+      unknown.push_back(fmt::format("the condition '{}: {}'", name, argument.text("…")));
+    }
+    if (unknown.size() == before) when.push_back({name, argument});
   }
   return when;
 }
 
 Rule read_rule(const base::Yaml& yaml) {
-  base::YamlMap map(yaml);
   Rule rule;
+  OpenMap map(yaml, rule.unknown);
   rule.kind = parse_enum<Kind>(map.required("kind"),
                                {{"upgrade", Kind::upgrade},
                                 {"restart", Kind::restart},
@@ -72,10 +123,12 @@ Rule read_rule(const base::Yaml& yaml) {
                                 {"bad-release", Kind::bad_release},
                                 {"start", Kind::start},
                                 {"new-release", Kind::new_release},
-                                {"config-key", Kind::config_key}});
+                                {"config-key", Kind::config_key},
+                                {{}, Kind::unknown}},
+                               rule.unknown);
   rule.from = read_range(map.optional("from"));
   rule.to = read_range(map.optional("to"));
-  rule.when = read_conditions(map.optional("when"));
+  rule.when = read_conditions(map.optional("when"), rule.unknown);
   rule.what = map.required("what").text();
   if (const auto remedy = map.optional("remedy")) rule.remedy = remedy.text();
   map.finish();
@@ -84,13 +137,19 @@ Rule read_rule(const base::Yaml& yaml) {
 
 Incompatibility read_incompatibility(const base::Yaml& yaml) {
   using findings::Severity;
-  base::YamlMap map(yaml);
+  Unknown unknown;  // affects each of its rules
+  OpenMap map(yaml, unknown);
   Incompatibility incompatibility;
   auto& description = incompatibility.description;
-  description.id = map.required("id").text();
+  const auto id = map.required("id");
+  description.id = id.text();
+  if (description.id.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") !=
+      std::string::npos)
+    id.add_problem("an ID has only lower-case letters, digits and hyphens");
   description.severity = parse_enum<Severity>(
       map.required("severity"),
-      {{"note", Severity::note}, {"risk", Severity::risk}, {"error", Severity::error}});
+      {{"note", Severity::note}, {"error", Severity::error}, {"risk", Severity::risk}},
+      unknown);
   description.why = map.required("why").text();
   description.explanation = map.required("explanation").text();
   description.source = map.required("source").text();
@@ -99,16 +158,22 @@ Incompatibility read_incompatibility(const base::Yaml& yaml) {
   if (const auto ends = map.optional("ends_with_upgrade"))
     incompatibility.ends_with_upgrade = ends.flag();
 
-  if (const auto rules = map.optional("rules")) {
-    for (const auto& item : rules.items())
-      incompatibility.rules.push_back(read_rule(item));
-  }
+  const auto rules = map.optional("rules");
   map.finish();
+  for (const auto& item : rules ? rules.items() : std::vector<base::Yaml>())
+    incompatibility.rules.emplace_back(read_rule(item)).unknown.append_range(unknown);
+  // Its rules may be under the key that is unknown.
+  if (incompatibility.rules.empty() && !unknown.empty()) {
+    auto& rule = incompatibility.rules.emplace_back();
+    rule.kind = Kind::unknown;
+    rule.what = description.why;
+    rule.unknown = unknown;
+  }
   return incompatibility;
 }
 
-Milestone read_milestone(const base::Yaml& yaml) {
-  base::YamlMap map(yaml);
+Milestone read_milestone(const base::Yaml& yaml, Unknown& unknown) {
+  OpenMap map(yaml, unknown);
   Milestone milestone;
   milestone.since = read_version(map.required("since"));
   milestone.index = static_cast<int>(map.required("index").number_between(0, 1000));
@@ -121,22 +186,26 @@ std::vector<ReloadRule> read_reload_rules(const base::Yaml& list) {
   using enum ReloadRule::Effect;
   std::vector<ReloadRule> rules;
   for (const auto& item : list.items()) {
-    base::YamlMap map(item);
     auto& rule = rules.emplace_back();
-    if (const auto keys = map.optional("keys")) rule.keys = read_argument(keys).texts();
+    OpenMap map(item, rule.unknown);
+    if (const auto keys = map.optional("keys")) rule.keys = keys.texts();
     rule.versions = read_range(map.optional("versions"));
     if (const auto when = map.optional("when")) rule.when = read_argument(when);
+    add_unknown_operators(rule.unknown, rule.when);
+    for (const auto& fact : find_unknown_reload_facts(rule.when))
+      rule.unknown.push_back(fmt::format("the condition '{}'", fact));
+    if (!rule.unknown.empty()) rule.when = {};
     if (const auto effect = map.optional("effect"))
-      rule.effect =
-          parse_enum<ReloadRule::Effect>(effect, {{"reload", reload}, {"restart", restart}});
+      rule.effect = parse_enum<ReloadRule::Effect>(
+          effect, {{"reload", reload}, {"restart", restart}}, rule.unknown);
     if (const auto what = map.optional("what")) rule.what = what.text();
     map.finish();
   }
   return rules;
 }
 
-IntendedChange read_intended_change(const base::Yaml& yaml) {
-  base::YamlMap map(yaml);
+IntendedChange read_intended_change(const base::Yaml& yaml, Unknown& unknown) {
+  OpenMap map(yaml, unknown);
   IntendedChange change{.since = read_version(map.required("since")),
                         .operation = map.required("operation").text(),
                         .steps = read_argument(map.required("steps")).texts(),
@@ -146,17 +215,24 @@ IntendedChange read_intended_change(const base::Yaml& yaml) {
   return change;
 }
 
-Series read_series(const base::Yaml& yaml) {
-  base::YamlMap map(yaml);
-  Series series{.last = read_version(map.required("last")),
-                .is_supported = parse_enum<bool>(map.required("support"),
-                                                 {{"ended", false}, {"current", true}})};
+Series read_series(const base::Yaml& yaml, Unknown& unknown) {
+  constexpr int kLastPatch = 999;  // the releases of a series are enumerated
+  OpenMap map(yaml, unknown);
+  const auto last = map.required("last");
+  Series series{.last = read_version(last),
+                .is_supported = parse_enum<bool>(
+                    map.required("support"), {{"current", true}, {"ended", false}}, unknown)};
+  if (series.last.patch > kLastPatch)
+    last.add_problem(fmt::format("the patch number is above {}", kLastPatch));
+  const auto untagged = map.optional("untagged");
+  for (const auto& patch : untagged ? untagged.items() : std::vector<base::Yaml>())
+    series.untagged.push_back(static_cast<int>(patch.number_between(1, kLastPatch)));
   map.finish();
   return series;
 }
 
-Advisory read_advisory(const base::Yaml& yaml) {
-  base::YamlMap map(yaml);
+Advisory read_advisory(const base::Yaml& yaml, Unknown& unknown) {
+  OpenMap map(yaml, unknown);
   Advisory advisory{.id = map.required("id").text(),
                     .severity = map.required("severity").text(),
                     .affects = read_range(map.required("affects")),
@@ -165,26 +241,49 @@ Advisory read_advisory(const base::Yaml& yaml) {
   return advisory;
 }
 
+// Reports the format instead of all the problems that follow from it.
+bool has_known_format(const base::Yaml& yaml) {
+  const auto format = base::YamlMap(yaml).optional("format");
+  if (yaml.kind() != base::Yaml::Kind::map) return false;
+  if (!format) {
+    yaml.add_problem("this is not a release catalog, because it has no `format`",
+                     "use src/rules/rules.yaml of natsctl's source");
+    return false;
+  }
+  const auto number = format.number_between(1, std::numeric_limits<int>::max());
+  if (number <= kCatalogFormat) return true;
+  format.add_problem(
+      fmt::format("the catalog has format {}, and this natsctl reads {}", number, kCatalogFormat),
+      "update natsctl");
+  return false;
+}
+
 }  // namespace
 
 Rules read_rules(const std::string& file, const std::string& text, base::Problems& problems) {
   Rules rules;
   const auto yaml = base::Yaml::read(file, text, problems);
-  if (!yaml) return rules;
+  if (!yaml || !has_known_format(yaml)) return rules;
 
-  base::YamlMap map(yaml);
+  OpenMap map(yaml, rules.unknown);
+  map.required("format");
   rules.reviewed = map.required("reviewed").text();
-  for (const auto& item : map.required("series").items())
-    rules.series.push_back(read_series(item));
+  const auto series = map.required("series");
+  for (const auto& item : series.items())
+    rules.series.push_back(read_series(item, rules.unknown));
+  if (series && rules.series.empty()) series.add_problem("the catalog has no series");
+  std::ranges::sort(rules.series, {}, &Series::last);
+  for (const auto& [name, range] : map.required("behaviors").fields())
+    rules.behaviors[name] = read_range(range);
   for (const auto& item : map.required("advisories").items())
-    rules.advisories.push_back(read_advisory(item));
+    rules.advisories.push_back(read_advisory(item, rules.unknown));
   for (const auto& item : map.required("milestones").items())
-    rules.milestones.push_back(read_milestone(item));
+    rules.milestones.push_back(read_milestone(item, rules.unknown));
   rules.reload_keys = read_reload_rules(map.required("reload_keys"));
   rules.reload_bugs = read_reload_rules(map.required("reload_bugs"));
   if (const auto changes = map.optional("intended_changes")) {
     for (const auto& item : changes.items())
-      rules.intended_changes.push_back(read_intended_change(item));
+      rules.intended_changes.push_back(read_intended_change(item, rules.unknown));
   }
 
   for (const auto& item : map.required("incompatibilities").items()) {
@@ -194,6 +293,23 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
     rules.incompatibilities.push_back(std::move(incompatibility));
   }
   map.finish();
+  return rules;
+}
+
+base::Result<Rules> read_catalog(const std::string& file, const std::string& text) {
+  base::Problems problems;
+  auto rules = read_rules(file, text, problems);
+  if (!problems.empty())
+    return base::Error(base::ErrorCode::invalid, std::string(base::trim(base::to_text(problems))));
+
+  const auto& own = built_in_rules();
+  for (const auto& [name, range] : rules.behaviors) {
+    if (!own.behaviors.contains(name)) rules.unknown.push_back("the behavior '" + name + "'");
+  }
+  rules.behaviors.insert_range(own.behaviors);
+  for (const auto& one : own.incompatibilities) {
+    if (!rules.find(one.description.id)) rules.incompatibilities.emplace_back(one).rules.clear();
+  }
   return rules;
 }
 

@@ -11,18 +11,140 @@
 # `remedy`, {from} and {to} are the two releases, and {matches} is the list of servers or assets that satisfy the conditions.
 # In the remedy of a mixed-mesh rule, {path} is the path that avoids it (release_path.h).
 
-# The date of the last review. Later releases, bugs and advisories are not covered.
-reviewed: 2026-12-27
+# natsctl refuses a catalog whose format is newer than its own. README.md says which changes need a new number.
+format: 1
 
-# `last` is the last patch release that was reviewed. There is no 2.13.
+# The date of the last review. Later releases, bugs and advisories are not covered.
+reviewed: 2027-01-09
+
+# `last` is the last patch release that was reviewed, and `untagged` has the patch numbers that were left out. There is no 2.13.
+# A series gets fixes until 30 days after the next one appears.
 # Source: nats-server's tags and RELEASES.md; NATS documentation, upgrade to 2.15.
 series:
-  - { last: 2.9.25, support: ended }
-  - { last: 2.10.29, support: ended }
-  - { last: 2.11.17, support: ended }
-  - { last: 2.12.15, support: ended }
-  - { last: 2.14.7, support: current }
-  - { last: 2.15.1, support: current }
+  - { last: 2.9.25, support: ended, untagged: [13] }
+  - { last: 2.10.29, support: ended, untagged: [13, 15] }
+  - { last: 2.11.17, support: ended, untagged: [13] }
+  - { last: 2.12.15, support: ended, untagged: [13] }
+  - { last: 2.14.11, support: ended }
+  - { last: 2.15.4, support: current }
+
+# The releases that have each behavior on which natsctl's own work depends. The code asks for them by name (behavior.h).
+# Files, functions, commits and PR numbers are those of nats-server.
+behaviors:
+  # ---- Clients and configs
+
+  # $SYS.REQ.SERVER.ID.KICK disconnects a single client. Source: server/events.go, kickClient.
+  kick-request: ">=2.10"
+  # Anonymous clients are rejected if the global account has users. Older servers admit them if the system account is the only
+  # account in the config. Source: server/server.go, authBlockDefined; CVE-2023-47090.
+  closes-global-account: ">=2.10.2"
+  # JetStream API requests with unknown fields are logged. Source: server/jetstream_api.go, unmarshalRequest.
+  logs-invalid-requests: ">=2.11"
+  # They are also rejected by default. Source: PR 7049.
+  strict-requests: ">=2.12"
+  # `-t --test_reload FILE` says whether a reload can apply that file. Source: commit 91180886c; seen with 2.15.4.
+  tests-reloads: ">=2.15.3"
+  # The feature flag js_ack_fc_v2 is on by default. This serves until the target itself can be asked. Source: commit 6634999b0.
+  acks-name-domain: ">=2.16"
+
+  # ---- Routes
+
+  # A server dials a configured route again even if it first connected to that peer under a discovered address. From 2.10 until
+  # then, it gives up at the next disconnect.
+  # Source: server/route.go, routeStillValid; PR 8454, PR 8527; seen with 2.10.27, 2.12.15 and 2.14.5.
+  redials-discovered-route: ">=2.14.6"
+
+  # ---- Shutdown
+
+  # JetStream stops as soon as lame duck mode begins, and /jsz says "disabled". Other releases serve their streams until they exit.
+  # Source: commit 9cf1ba64d; seen with 2.15.1 and 2.15.4.
+  lame-duck-stops-jetstream: "<2.14.10 or >=2.15 <2.15.3"
+  # A shutdown takes 10 ms longer for each consumer. Source: commit 061fcf83f; seen with 2.15.1.
+  slow-shutdown: ">=2.15 <2.15.4"
+
+  # ---- Elections
+
+  # A Raft vote has the current term. Older servers send the previous one. Source: server/raft.go, processVoteRequest.
+  votes-with-term: ">=2.10.10"
+  # A candidate ignores votes of another term, and so those of servers without votes-with-term. Source: server/raft.go, runAsCandidate.
+  ignores-old-votes: ">=2.10.12"
+  # A step-down request can name the next leader. Source: server/jetstream_api.go, getStepDownPreferredPlacement.
+  preferred-leader: ">=2.11"
+  # A server that has just started may be unable to send Raft responses. Source: server/sendq.go, internalLoop.
+  may-lose-raft-responses: ">=2.10.23 <2.11"
+
+  # ---- Replicas
+
+  # A consumer confirms an ack before it has replicated it, so an election can lose the last acks. Source: server/consumer.go, processAck.
+  confirms-acks-early: "<2.10.16"
+  # A restarted replica of an in-memory consumer does not catch up. Source: seen with 2.9.10 and 2.10.27.
+  memory-consumer-stays-behind: "<2.10"
+  # Stream snapshots have a binary format, which older servers cannot read. Source: server/events.go, BinaryStreamSnapshot.
+  binary-stream-snapshots: ">=2.10"
+  # The leader of a work queue or interest stream replicates the removal of acked messages. In older releases, each replica removes
+  # them by itself. Source: server/stream.go, ackMsg.
+  leader-orders-removals: ">=2.11"
+  # A stream leader validates compare-and-set writes before it replicates them. Source: server/jetstream_cluster.go,
+  # processClusteredInboundMsg.
+  leader-decides-compare-and-set: ">=2.11"
+  # It validates every write, and replicas apply the log without checking again. Source: server/stream.go, canConsistencyCheck.
+  leader-decides-every-write: ">=2.12"
+  # A server panics on delete ranges in a Raft log, or writes them by default. Source: PR 8045, PR 8520.
+  panics-on-delete-ranges: "<2.14"
+  writes-delete-ranges: ">=2.15"
+
+  # ---- Scaling
+
+  # An R1 stream or consumer can lose what it has acknowledged when it is scaled up, even though a restart would keep that data.
+  # Before 2.12, and in 2.15.0, the new and empty replicas can elect a leader after a crash, which erases the original. Before 2.15,
+  # the server can recover with the old count, and ack publishes on its own. Before 2.15.3, the switch to replicated writes can lose
+  # some, or never finish under load.
+  # Source: server/raft.go, scaleUp; commit 49e37dbe6; seen with 2.10.29, 2.11.17, 2.12.15 and 2.14.5. Commits 88ce86fd5, 2d0a1a072,
+  # 6d4b2b16d and efed4e531; read.
+  scaling-can-lose-data: "<2.15.3"
+  # A server that crashes within two minutes of scaling applies the old replica count as it recovers, and does not report when that
+  # danger has passed. 2.10.8 added a meta group snapshot after each update, and 2.11.10 and 2.12.1 removed it.
+  # Source: server/jetstream_cluster.go, applyMetaEntries and applyMetaSnapshot; seen with 2.9.10 and 2.10.27.
+  recovers-old-replica-count: "<2.10.8 or =2.11.10 or =2.12.1"
+  # A server can start with the old count until it hears from the meta leader, and a former R1 replica then acks publishes on its own.
+  # These releases report their meta group snapshots, so natsctl can confirm one.
+  # Source: server/jetstream_cluster.go, monitorCluster; commit 49e37dbe6; seen with 2.11.17, 2.12.15 and 2.14.5.
+  starts-with-old-replica-count: ">=2.11.11 <2.12 or >=2.12.2 <2.15"
+  # After a consumer is scaled up, the next election resets it to its state at that time. Source: server/consumer.go, setLeader.
+  scaling-resets-consumer: "<2.9.16"
+  # /healthz recreates a replica whose Raft node is not the assigned one. That is briefly true while an R1 consumer is scaled up, so a
+  # request at that moment erases its acks.
+  # Source: server/jetstream_cluster.go, isConsumerHealthy; commits 7e3f3f490 and f419a94a4; seen with 2.10.29.
+  health-check-resets-replicas: ">=2.9.17 <2.11.5"
+  # Meta group snapshots omit the consumers of a stream that was updated. Source: PR 7939.
+  snapshots-omit-consumers: "=2.12.5"
+  # A server understands the "desired state" of a move or of scaling, or also initiates it. Source: ADR-62.
+  reads-desired-state: ">=2.14.7"
+  scales-by-desired-state: ">=2.15"
+  # An R1 work queue or interest stream with a consumer takes no message for 10 s when it is scaled up. Source: seen with 2.15.1 and 2.15.4.
+  scaling-pauses-queues: ">=2.15 <2.15.4"
+
+  # ---- The store
+
+  # A server starts from an index of a stream's blocks. It misses a block file only when it reads from it, and then lists the block's
+  # messages as `lost`. Source: server/filestore.go, recoverFullState; seen with 2.10.27 and 2.10.29.
+  stream-index: ">=2.10"
+  # It looks for each block at startup. Source: seen with 2.11.17, 2.14.5 and 2.15.1.
+  checks-blocks-at-start: ">=2.11.7"
+  # It loads its streams even if their max_bytes exceed its storage limit. Source: server/stream.go, checkAllLimits.
+  recovers-beyond-limit: ">=2.12.5"
+  # Messages that have reached max_deliver survive a restart, except in clustered interest streams. In older releases, they survive
+  # only in work queues on a standalone server. Source: server/stream.go, ackMsg; PR 7845; seen with 2.9.25 to 2.15.1.
+  keeps-dead-letters: ">=2.12.5"
+  # A server that starts moves an R1 consumer that is ahead of its stream to the stream's end. Source: PR 7692.
+  resets-consumer-ahead: ">=2.14"
+  # The storage of a removed peer counts toward each account's limit until the other servers restart. Source: issue 8563; seen with 2.14.5.
+  counts-removed-peers: "<2.14.7"
+  # The default storage limit is based on the free disk space plus what JetStream uses. Source: server/jetstream.go,
+  # dynJetStreamConfig; PR 8503.
+  own-storage-is-free: ">=2.14.6"
+  # Memory streams can be backed up. Source: seen with 2.10.27 and 2.15.1.
+  memory-snapshots: ">=2.15"
 
 # `natsctl check` lists these advisories. Only an upgrade that adds one is a risk (advisory-added).
 # Source: advisories.nats.io up to 29 June 2026; severities from the GitHub Advisory Database.
@@ -59,6 +181,25 @@ advisories:
   - { id: CVE-2026-58211, severity: medium, affects: "<2.12.12 or >=2.14 <2.14.3", what: no_auth_user bypasses connection restrictions }
   - { id: CVE-2026-58214, severity: medium, affects: "<2.12.12 or >=2.14 <2.14.3", what: MQTT clients can bypass permissions }
   - { id: CVE-2026-58254, severity: medium, affects: ">=2.11 <2.12.12 or >=2.14 <2.14.3", what: leaf nodes can bypass trace permissions }
+  # These fixes have no advisory, so they are named after their commits. Where the first affected release is unknown, all earlier ones count.
+  - { id: commit-725f0081f, severity: unrated, affects: "<2.12.14 or >=2.14 <2.14.4", what: the user of a certificate can log in by name on another listener }
+  - { id: commit-cdc14e2f6, severity: unrated, affects: ">=2.10 <2.14.8 or =2.15.0", what: a client can skip auth callout by naming one of auth_users }
+  - { id: commit-46555534e, severity: unrated, affects: ">=2.10 <2.14.8 or =2.15.0", what: the signer of an auth callout response is not verified }
+  - { id: commit-651ada4fa, severity: unrated, affects: "<2.14.8 or =2.15.0", what: a CONNZ request can reveal a client of another account }
+  - { id: commit-631cc9960, severity: unrated, affects: "<2.14.8 or =2.15.0", what: queue subscribers can receive denied subjects }
+  - { id: commit-a35b16e8b, severity: unrated, affects: "<2.14.8 or =2.15.0", what: clients can bypass deny rules through a gateway }
+  - { id: commit-a9ea2481f, severity: unrated, affects: "<2.14.9 or >=2.15 <2.15.2", what: an OCSP response for another certificate is accepted }
+  - { id: commit-6fe5aa76e, severity: unrated, affects: "<2.14.9 or >=2.15 <2.15.2", what: an OCSP response of an unauthorized signer is accepted }
+  - { id: commit-eb1459a8c, severity: unrated, affects: "<2.14.9 or >=2.15 <2.15.2", what: leaf nodes can bypass permissions on MQTT subjects }
+  - { id: commit-412dacce3, severity: unrated, affects: "<2.14.9 or >=2.15 <2.15.2", what: a queue weight from a leaf node can exhaust memory }
+  - { id: commit-500f2f78a, severity: unrated, affects: "<2.14.10 or >=2.15 <2.15.3", what: reply and deliver subjects can issue JetStream API requests }
+  - { id: commit-086353029, severity: unrated, affects: ">=2.10 <2.14.10 or >=2.15 <2.15.3", what: the source networks from an auth callout are ignored }
+  - { id: commit-e1b5b7e92, severity: unrated, affects: ">=2.10 <2.14.10 or >=2.15 <2.15.3", what: users of the auth callout's account can answer other logins }
+  - { id: commit-6c270ba0b, severity: unrated, affects: "<2.14.10 or >=2.15 <2.15.3", what: leaf nodes can send acks that their permissions forbid }
+  - { id: commit-1e7b77606, severity: unrated, affects: "<2.14.11 or >=2.15 <2.15.4", what: "permission for a.* allows a subscription to a.>" }
+  - { id: commit-72d21add5, severity: unrated, affects: "<2.14.11 or >=2.15 <2.15.4", what: leaf nodes can spoof the account in Nats-Request-Info }
+  - { id: commit-86af1b907, severity: unrated, affects: ">=2.10 <2.15.4", what: the signer of an encrypted auth callout response is not verified }
+  - { id: commit-e0180f499, severity: unrated, affects: "<2.15.4", what: pushing an old account JWT undoes revocations }
 
 # Versions introduced by a release, valid until the next row: the version of the store's index.db,
 # and the JetStream API level (/varz and /jsz: api.level). Source: nats-server server/filestore.go
@@ -70,6 +211,7 @@ milestones:
   - { since: 2.12.5, index: 3, api_level: 3 }
   - { since: 2.14.0, index: 4, api_level: 4 }
   - { since: 2.15.0, index: 4, api_level: 5 }
+  - { since: 2.16.0, index: 5, api_level: 5 }
 
 # Results that a release changes on purpose. The test of the target ignores these steps of the operation (src/parity) if the upgrade
 # goes from before `since` to it or a later release. A change on several branches has a row for each.
@@ -81,12 +223,14 @@ intended_changes:
   - { since: 2.12.7, operation: permissions, steps: [wildcard that includes a denied subject], source: CVE-2026-58252,
       what: a deny rule also applies to a wildcard subscription that overlaps it }
 
-# The keys that a reload applies. The first matching row decides, and a key without a row needs a restart, as in nats-server.
+# The keys that a reload applies. The first matching row decides. A key without a row needs a restart, as in nats-server, unless the
+# server's own binary says otherwise (tests-reloads). A row with `effect: restart` holds even then.
 # reload_prediction.h lists what `when` can match. tests/unit/config/reload_catalog_test.cc sends each change to real servers.
-# Source: nats-server server/reload.go, diffOptions, in every tag from 2.9.0 to 2.14.5; seen with 2.15.1.
+# Source: nats-server server/reload.go, diffOptions, in every tag from 2.9.0 to 2.15.4.
 reload_keys:
   - { keys: [authorization.auth_callout, tls.connection_rate_limit, tls.verify_and_map], effect: restart }
   # A connection keeps the settings from its handshake. Source: issue 4200; server/client.go, initClient.
+  - { keys: [max_payload], versions: ">=2.16" }
   - { keys: [max_payload, write_deadline], what: "connected clients keep the old {key} until they reconnect" }
   - { keys: [tls], what: connected clients keep their TLS session until they reconnect }
   - keys: [accounts, authorization, client_advertise, connect_error_reports, debug, log_file, logtime, mappings, max_connections,
@@ -115,6 +259,14 @@ reload_keys:
   - { keys: [jetstream.max_file_store, jetstream.max_memory_store], versions: ">=2.12.7", when: { edit: increased } }
   # Source: PR 7937. A server rejects most changes to a remote that it keeps.
   - { keys: [leafnodes.remotes], versions: ">=2.14", when: { edit: [added, removed] } }
+  - { keys: [jetstream.limits], versions: ">=2.15", what: existing streams and consumers keep the limits that they were created with }
+  - { keys: [feature_flags], versions: ">=2.14.11 <2.15 or >=2.15.4" }
+  - { keys: [max_connect_line], versions: ">=2.15.4" }
+  - { keys: [allowed_algorithms], versions: ">=2.15.4", what: clients whose algorithm is no longer allowed are disconnected }
+  # A server accepts some other changes of these keys, but ignores them, breaks, or hides a mismatch behind its open connections.
+  - keys: [cluster, gateway, leafnodes.tls, leafnodes.remotes, websocket, mqtt.tls, jetstream.enabled, jetstream.store_dir, store_dir, proxies,
+           resolver, resolver_pinned_accounts, system_account, no_auth_user]
+    effect: restart
 
 # Reloads that a server accepts, but gets wrong. Every matching row applies.
 reload_bugs:
@@ -149,10 +301,46 @@ reload_bugs:
     what: a reload bug that keeps the old certificate for discovered gateways
   # The change would seem to be pending until the next restart. Source: commit 526d10e19.
   - { keys: [leafnodes.remotes], versions: ">=2.14 <2.14.3", effect: restart, what: a reload bug that keeps the old remotes in /varz }
-  # Source: issue 8606, and PR 8609 of September 2026. Which patch of 2.14 has that fix is not reviewed.
-  - versions: "<2.15"
+  # Source: issue 8606, and commit cac23edda.
+  - versions: "<2.14.8"
     when: { conf.operator: set, clients: [nats.js, nats.ws, nats.deno] }
     what: nats.js clients with a JWT may be disconnected once (nats-server issue 8606)
+  # Any difference in the MQTT options sets the limit of each session to 0, and with TLS they always differ.
+  # Source: issue 8661, and commit 6a60f4c5b; seen with 2.14.5.
+  - versions: &resets-mqtt-limit "<2.14.8 or =2.15.0"
+    when:
+      conf.mqtt: &no-mqtt-limit { max_ack_pending: "!>0", max_pending: "!>0", max_inflight: "!>0" }
+      conf.mqtt.tls: set
+    effect: restart
+    what: &mqtt-stalls a reload bug that stops QoS 1 and 2 delivery to MQTT sessions
+  - { keys: [mqtt], versions: *resets-mqtt-limit, when: { conf.mqtt: *no-mqtt-limit }, effect: restart, what: *mqtt-stalls }
+  # Only the global account is affected. Source: commit 714f5dc21; seen with 2.10.27 and 2.12.15, and not with 2.9.10 or 2.15.1.
+  - versions: ">=2.9.17 <2.14.8 or =2.15.0"
+    when: { has_jetstream: "true", has_only_system_account: "true" }
+    effect: restart
+    what: a reload bug that leaks memory with every pull request
+  # The new resolver is never started. Source: commit 01f9d1372, configureResolverWithReload; read.
+  - versions: "<2.15.4"
+    when: { conf.resolver.type: [cache, Cache, CACHE] }
+    effect: restart
+    what: a reload bug that stops the cache resolver from fetching accounts
+  # Source: commit 4ba3ead61; read.
+  - versions: ">=2.10 <2.14.10 or >=2.15 <2.15.3"
+    when: &callout { conf.authorization.auth_callout: set }
+    what: clients that logged in through auth callout may be disconnected once
+  - keys: [server_tags, authorization.users, accounts.*.users]
+    versions: ">=2.14.10 <2.15 or >=2.15.3"
+    when: *callout
+    what: clients that logged in through auth callout are disconnected once, unless only permissions changed
+  # Source: commit 5fd50bf80; read.
+  - { keys: [tls.pinned_certs], versions: "<2.14.8 or =2.15.0", what: clients whose certificate is no longer pinned stay connected }
+  # Source: commit 792d4efbe; read.
+  - { keys: [resolver_preload], versions: ">=2.15.4", what: an account JWT that is older than the active one takes effect only at a restart }
+  # Source: commit cf104ccce; read.
+  - keys: [accounts.*.imports]
+    versions: "<2.16"
+    when: { conf.accounts.*.imports.stream: set, conf.cluster: set }
+    what: if stream imports changed, other servers keep sending messages for ended subscriptions until this one restarts
 
 incompatibilities:
   # ---- Findings that are reported in place of other findings. See evaluate_rules.h.
@@ -198,6 +386,16 @@ incompatibilities:
       the cluster on mixed versions for longer.
     source: the rules for mixed releases in natsctl's rules.yaml
 
+  - id: unknown-rule
+    severity: risk
+    why: The problem that this rule describes may affect your cluster.
+    remedy: Update natsctl, or judge the rule yourself.
+    explanation: >-
+      The catalog of --catalog is newer than natsctl, and has a rule, a condition or a section that natsctl
+      does not understand. natsctl reports it unless the parts that it does understand rule it out. The
+      subject is the rule's own ID, which `natsctl explain` describes. This is only a note if the rule is one.
+    source: invariant I45 of natsctl
+
   # ---- Mixed releases in one cluster
 
   - id: series-skipped
@@ -233,6 +431,43 @@ incompatibilities:
           no_stream: &replicated-mirror { mirror: set, num_replicas: ">1" }
           conf: &delete-ranges-not-off { feature_flags.js_raft_delete_range: "!false" }
         what: Servers before 2.14 crash if a client creates a replicated mirror.
+      - kind: mixed-mesh
+        from: "<2.12"
+        to: &requests-snapshots ">=2.14.10 <2.15 or >=2.15.3"
+        when: { jetstream: clustered }
+        what: An upgraded replica that catches up with a busy stream can crash its leader.
+
+  - id: snapshot-request
+    severity: risk
+    why: A server that is not upgraded yet can crash while an upgraded one catches up.
+    remedy: Go through 2.12.15 or 2.14.9 with --via, or slow down the publishers during the upgrade.
+    explanation: >-
+      Since 2.14.10 and 2.15.3, a replica that is catching up asks its leader for a newer snapshot once it
+      holds more than 20,000 Raft entries or 256 MB. Servers before 2.12.12, and 2.14.0 to 2.14.2, panic on
+      that request. Only busy streams reach these amounts. natsctl lists every replicated stream that
+      received a message in the last hour.
+    source: nats-server commit f25131a08; server/raft.go, handleAppendEntryResponse, of 2.14.2; read
+    rules:
+      - kind: mixed-mesh
+        from: ">=2.12 <2.12.12 or >=2.14 <2.14.3"
+        to: *requests-snapshots
+        when: { jetstream: clustered, stream: { num_replicas: ">1", publishers: true } }
+        what: "With {from} beside {to}, a replica that catches up can crash the leader of {matches}."
+
+  - id: idle-consumers
+    severity: note
+    why: Idle consumers pile up while versions are mixed, and the stream then rejects new ones.
+    remedy: Raise max_consumers for the run, and do not pause the run for long.
+    explanation: >-
+      A 2.15 server asks the meta leader to delete an idle consumer with a request that older servers
+      ignore. The consumer is deleted within five minutes after a 2.15 server becomes the meta leader.
+    source: nats-server commit 8d0e961a7; read
+    rules:
+      - kind: mixed-mesh
+        from: "<2.15"
+        to: ">=2.15"
+        when: { jetstream: clustered, consumer: { inactive_threshold: ">0", stream: { max_consumers: ">0" } } }
+        what: "These consumers may not expire during the run, and their streams limit consumers: {matches}."
 
   - id: raft-delete-range
     severity: error
@@ -243,7 +478,7 @@ incompatibilities:
       default, and 2.14 if the feature flag js_raft_delete_range is on. Instead of going through 2.14,
       you can set feature_flags { js_raft_delete_range: false } in every config until no server is older
       than 2.14. Older servers do not start with that key, so you then have to accept
-      config-blocks-rollback.
+      config-blocks-rollback. 2.16 ignores the flag.
     source: nats-server PR 8045, PR 8520; seen with 2.10.27 and 2.15.1
     rules:
       - kind: mixed-mesh
@@ -251,6 +486,11 @@ incompatibilities:
         to: ">=2.15"
         when: { jetstream: clustered, conf: *delete-ranges-not-off, stream: *replicated-mirror }
         what: "2.15 writes delete ranges to the Raft logs of these mirrors: {matches}."
+      - kind: mixed-mesh
+        from: "<2.14"
+        to: ">=2.16"
+        when: { jetstream: clustered, conf: { feature_flags.js_raft_delete_range: false }, stream: *replicated-mirror }
+        what: "2.16 writes delete ranges despite the flag, to the Raft logs of these mirrors: {matches}."
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.14 <2.15"
@@ -389,10 +629,10 @@ incompatibilities:
   - id: desired-state
     severity: note
     why: Move and scale operations hang until every server runs the same version.
-    remedy: Do not scale or move streams or consumers during the run, or upgrade through 2.14.7.
+    remedy: Do not scale or move streams or consumers during the run.
     explanation: >-
       2.15 moves and scales streams and consumers in a new way, which servers before 2.14.7 do not
-      support.
+      support. Later 2.14 releases keep such a change, but do not advance it either.
     source: NATS documentation, upgrade to 2.15 (ADR-62)
     rules:
       - kind: upgrade
@@ -409,7 +649,7 @@ incompatibilities:
   - id: consumer-limit
     severity: risk
     why: Existing consumers are kept, but new ones are rejected.
-    remedy: Set max_consumers on the stream or the account.
+    remedy: Set max_consumers on the stream or the account, unless the account already has that limit.
     explanation: >-
       Since 2.15, a stream with no explicit limit is capped at 1000 consumers. Creating more fails with
       error code 10026. After the upgrade, you can change the default with jetstream { limits {
@@ -459,13 +699,14 @@ incompatibilities:
     remedy: Change these settings first.
     explanation: >-
       A server revalidates every stream and consumer config at startup, and newer versions are stricter.
-      If validation fails, the server keeps the files but does not serve the stream or consumer. A subject
+      If validation fails, the server keeps the files but does not serve the stream or consumer. It deletes
+      a consumer that delivers to a reserved subject. A subject
       that begins with * overlaps the JetStream API subjects; replace it with subjects whose first token
       is a literal. If a setting cannot be changed, copy the messages to a new stream or recreate the
       consumer.
     source: >-
       nats-server PR 5548, 6786, 7134, 7203, 7389, 8240; seen from 2.9.10 to 2.10.27, 2.10.27 to 2.10.29,
-      2.11.17 and 2.12.3 to 2.12.15, and 2.12.15 to 2.14.5
+      2.11.17 and 2.12.3 to 2.12.15, and 2.12.15 to 2.14.5; commits 500f2f78a and 0c68573e6, read
     rules:
       - kind: upgrade
         from: "<2.10.17"
@@ -509,6 +750,46 @@ incompatibilities:
         when: { stream: template_owner }
         what: "{to} does not load streams created from a stream template: {matches}."
         remedy: Copy their messages to ordinary streams first, and delete the template.
+      - kind: upgrade
+        from: &allows-reserved "<2.14.10 or >=2.15 <2.15.3"
+        to: &rejects-reserved ">=2.14.10 <2.15 or >=2.15.3"
+        when: { consumer: { deliver_subject: &reserved [^$JS.API., ^$JS.ACK., ^$JS.FC., ^$JS.SNAPSHOT., ^$JS.EVENT., ^_R_., ^_GR_., ^$GR.] } }
+        what: "{to} deletes consumers that deliver to a reserved subject: {matches}."
+        remedy: Give these consumers another deliver subject first.
+      - kind: upgrade
+        from: *allows-reserved
+        to: *rejects-reserved
+        when: { stream: { republish.dest: *reserved } }
+        what: "{to} does not republish to a reserved subject: {matches}."
+        remedy: Give these streams another republish destination first.
+      - kind: new-release
+        to: ">=2.11 <2.14.7"
+        when:
+          stream:
+            - { subject_transform.dest: &left-or-right ["~left(", "~Left(", "~right(", "~Right("] }
+            - { mirror.subject_transforms.dest: *left-or-right }
+        what: "{to} does not load streams whose subject transform uses left or right: {matches}."
+        remedy: Replace these functions first. 2.14.7 and later accept them.
+
+  - id: rejected-config
+    severity: error
+    why: The upgraded server would stay down.
+    remedy: Change the config first.
+    explanation: >-
+      Some versions refuse to start with a config that older ones accept, and `nats-server -t` does not
+      report it.
+    source: nats-server commit 2eb5e9552, seen with 2.14.11; commit 74a69e666, read
+    rules:
+      - kind: bad-release
+        to: ">=2.14.10 <2.15"
+        when: { conf: [{ jetstream.domain: &reserved-domains [ACK, FC, SNAPSHOT, EVENT] }, { default_js_domain.*: *reserved-domains }] }
+        what: "{to} does not start with a JetStream domain named ACK, FC, SNAPSHOT or EVENT: {matches}."
+        remedy: Rename the domain first, in the configs and in its clients.
+      - kind: bad-release
+        to: ">=2.14.9 <2.15 or >=2.15.2"
+        when: { conf: { mqtt.tls: { ocsp_peer: [true, { verify: true }], verify: "!true", verify_and_map: "!true" } } }
+        what: "{to} does not start if mqtt.tls has ocsp_peer without verify: {matches}."
+        remedy: Set verify in mqtt.tls, or remove ocsp_peer there.
 
   - id: rejected-connections
     severity: risk
@@ -516,12 +797,12 @@ incompatibilities:
     remedy: Change the config first.
     explanation: >-
       Some versions accept an existing config but interpret it differently. Before 2.12.5, max_connections
-      0 meant the default limit. With leafnodes.no_advertise, 2.15 advertises no address at all, so older
+      0 meant the default limit. With leafnodes.no_advertise, 2.15.0 to 2.15.3 advertise no address, so older
       leaf nodes assume they have connected to the wrong port. natsctl cannot see leaf node versions, so
       accept the risk if all of yours run 2.15.
     source: >-
       nats-server PR 7877, seen with 2.12.15; upgrade to 2.15, seen with 2.15.1 and leaf nodes of 2.10.27 to
-      2.14.5; PR 7452, reported
+      2.14.5, and fixed by commit 325099d41; PR 7452, reported; commit 63e539743, read
     rules:
       - kind: upgrade
         from: "<2.12.5"
@@ -531,10 +812,16 @@ incompatibilities:
         remedy: Remove that key first.
       - kind: upgrade
         from: "<2.15"
-        to: ">=2.15"
+        to: ">=2.15 <2.15.4"
         when: { leaf_nodes: connected, conf: { leafnodes.no_advertise: true, leafnodes: &listens [{ listen: set }, { port: set }] } }
         what: "With leafnodes.no_advertise, leaf nodes older than 2.15 cannot connect to {to}: {matches}."
-        remedy: Upgrade the leaf nodes first, or remove that key.
+        remedy: Use 2.15.4 or later, upgrade the leaf nodes first, or remove that key.
+      - kind: upgrade
+        from: ">=2.12.1 <2.14.8 or =2.15.0"
+        to: ">=2.14.8 <2.15 or >=2.15.1"
+        when: { leaf_nodes: connected, conf: { leafnodes.remotes.proxy.url: "^https://" } }
+        what: "{to} uses TLS for a leaf node proxy with an https URL, and {from} does not: {matches}."
+        remedy: Change the proxy's URL to http:// first.
       - kind: new-release
         to: "=2.12.0 or =2.12.1"
         when:
@@ -565,7 +852,53 @@ incompatibilities:
             no_auth_user: "!set"
         what: "{to} requires leaf nodes to authenticate like clients."
 
+  - id: callout-limits
+    severity: note
+    why: An upgraded server disconnects every user whose JWT from the auth callout lacks these limits.
+    remedy: Make sure that the callout service sets subs and payload in each user JWT, with -1 for no limit.
+    explanation: >-
+      Since 2.14.10 and 2.15.3, a server enforces the limits and the source networks in the user JWT that an
+      auth callout returns, and a missing limit counts as 0. Since 2.14.9 and 2.15.2, it also enforces the
+      connection types. natsctl cannot see these JWTs, or a callout that an account JWT defines.
+    source: nats-server commits 27b6b2716, 086353029 and 32f1ab3de; read
+    rules:
+      - kind: upgrade
+        from: ">=2.10 <2.14.10 or >=2.15 <2.15.3"
+        to: ">=2.14.10 <2.15 or >=2.15.3"
+        when: { conf: authorization.auth_callout }
+        what: "{to} enforces the limits that the auth callout returns, which {from} ignores."
+
   # ---- Restarts, with or without a version change
+
+  - id: skipped-messages
+    severity: note
+    why: The consumer never delivers these messages, and sends no advisory.
+    remedy: Remove max_deliver from these consumers for the run, or stop their publishers.
+    explanation: >-
+      If the subscriber of a push consumer disconnects just before a message is first sent, the server
+      later treats that message as having reached max_deliver. Any reconnect can cause this, and a restart
+      makes all clients of a server reconnect. This was fixed in 2.14.6.
+    source: nats-server issue 8511, commit 1411810e5; read
+    rules:
+      - kind: restart
+        from: ">=2.10.22 <2.14.6"
+        when: { consumer: { deliver_subject: set, max_deliver: ">1", ack_policy: [explicit, all], stream: { publishers: true } } }
+        what: "On {from}, these push consumers can skip messages when their client reconnects: {matches}."
+
+  - id: interest-purge
+    severity: note
+    why: That replica would lose the messages that a slower consumer has not acked.
+    remedy: Use 2.14.10, 2.15.3 or later, or let the consumers catch up before the run.
+    explanation: >-
+      A server removes acked messages from an interest stream at its start and after each election. If one
+      consumer is ahead of the local replica, as it can be after a restart, some versions purge the whole
+      replica. natsctl compares the replicas after each restart.
+    source: nats-server commit 0942357b0; read
+    rules:
+      - kind: start
+        to: ">=2.11.12 <2.12 or >=2.12.4 <2.14.10 or >=2.15 <2.15.3"
+        when: { stream: { retention: interest, num_replicas: ">1", consumer_count: ">1", has_messages: true } }
+        what: "After a restart, {to} can purge a replica of {matches}."
 
   - id: edited-filter
     severity: risk
@@ -596,7 +929,8 @@ incompatibilities:
       later versions also load. Deleting index.db makes the server rebuild it correctly, but see
       old-values-reappear. 2.12.14 and 2.14.4 can mistake a repeated stream create request for a deletion.
     source: >-
-      nats-server PR 6753, 7008, 7099, seen with 2.10.27; PR 8254, 8285, seen with 2.12.8; PR 8449, reported
+      nats-server PR 6753, 7008, 7099, seen with 2.10.27; PR 8254, 8285, seen with 2.12.8; PR 8449, reported;
+      commit 9b5c8923e, read
     rules:
       - kind: start
         to: ">=2.10 <2.10.28 or >=2.11 <2.11.2"
@@ -633,6 +967,13 @@ incompatibilities:
         when: { jetstream: clustered, stream: { storage: file, num_replicas: 1 } }
         what: "{to} can empty a stream if a client repeats the create request while the server is down: {matches}."
         remedy: Upgrade to 2.12.15 or 2.14.5 or later instead.
+      - kind: restart
+        to: "=2.15.0"
+        when:
+          conf: [{ jetstream.sync_interval: always }, { jetstream.sync: always }]
+          stream: { retention: interest, storage: file, num_replicas: ">1", consumer_count: ">0" }
+        what: "After a restart of {to}, an election can leave a replica of these streams stuck: {matches}."
+        remedy: Upgrade to 2.15.1 or later instead.
 
   - id: lame-duck-counts-twice
     severity: note
@@ -693,9 +1034,9 @@ incompatibilities:
   - id: unknown-release
     severity: risk
     why: natsctl cannot check this version for incompatibilities or known bugs.
-    remedy: Update natsctl, or read the upgrade guide for that version and rehearse the upgrade.
+    remedy: Update natsctl, pass a newer --catalog, or read the upgrade guide for that version and rehearse the upgrade.
     explanation: >-
-      natsctl's built-in release catalog covers only the series that existed when it was last reviewed.
+      natsctl's release catalog covers only the series that existed when it was last reviewed.
       Every series so far has introduced incompatibilities that servers do not report. This also applies
       when you leave such a series, because the target version may not read its JetStream store. All checks
       on the cluster itself still apply.
@@ -956,7 +1297,8 @@ incompatibilities:
       upgrading to the version that introduced it, and remove it before a downgrade.
     source: >-
       nats-server release 2.10.0; PR 4587, 4642, 4705, 5424, 5466, 5796, 5858, 6497, 6500, 6577, 6638, 6935,
-      7144, 7153, 7238, 7242, 7405, 7456, 7484, 7521, 7866, 7898, 8067; NATS documentation, upgrade to 2.15
+      7144, 7153, 7238, 7242, 7405, 7456, 7484, 7521, 7866, 7898, 8067; NATS documentation, upgrade to 2.15;
+      commits 63e539743, 70d335e46, 26270ce78, 7be3d6881, e2968ae50 and 01f9d1372
     rules:
       - kind: config-key
         to: "<2.10"
@@ -998,6 +1340,24 @@ incompatibilities:
         to: "<2.15"
         when: { conf: [jetstream.limits.default_max_consumers] }
         what: "{to} does not support these keys added in 2.15: {matches}."
+      - kind: config-key
+        to: "<2.14.8 or =2.15.0"
+        when: { conf: [leafnodes.remotes.proxy.tls] }
+        what: "{to} does not support these keys added in 2.14.8 and 2.15.1: {matches}."
+      - kind: config-key
+        to: "<2.14.10 or >=2.15 <2.15.3"
+        when:
+          conf: [gateway.ping_interval, gateway.ping_max, leafnodes.ping_interval, leafnodes.ping_max, { tls.verify: optional },
+                 { leafnodes.tls.verify: optional }, { websocket.tls.verify: optional }, { mqtt.tls.verify: optional }]
+        what: "{to} does not support these settings added in 2.14.10 and 2.15.3: {matches}."
+      - kind: config-key
+        to: "<2.14.11 or >=2.15 <2.15.4"
+        when: { conf: [ocsp.allowed_clockskew] }
+        what: "{to} does not support these keys added in 2.14.11 and 2.15.4: {matches}."
+      - kind: config-key
+        to: "<2.15.4"
+        when: { conf: [allowed_algorithms, max_connect_line] }
+        what: "{to} does not support these keys added in 2.15.4: {matches}."
       - kind: config-key
         when: { conf_test: refused }
         what: "{to} rejects the config: {matches}."

@@ -10,7 +10,7 @@
 #include "cluster/data_loss.h"
 #include "cluster/lost_leader.h"
 #include "cluster/restart_risks.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -41,7 +41,7 @@ struct Stop : Ending, ImpactEvidence {};
 // string if there is none.
 std::string find_accepted_split(const RunState& state) {
   for (const auto& finding : state.findings) {
-    const auto* rule = rules::built_in_rules().find(finding.id);
+    const auto* rule = rules::catalog().find(finding.id);
     if (rule && rule->ends_with_upgrade && state.accepted.mentions(finding.id)) return finding.id;
   }
   return {};

@@ -4,6 +4,7 @@
 #include "actions/clients/reconnects.h"
 #include "base/log.h"
 #include "base/redact.h"
+#include "checks/feature_flags.h"
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
 #include "gates/unhealthy_assets.h"
@@ -193,7 +194,10 @@ bool is_target_rejected(const RunState& state, const Failure& failure) {
   const auto is_untouched = [&](const std::string& node) {
     return state.phase_of(node) == NodePhase::pending;
   };
-  return std::ranges::any_of(failure.error.risks, parity::is_target_risk) && !state.predecessor &&
+  const auto is_of_target = [](const std::string& risk) {
+    return parity::is_target_risk(risk) || risk == checks::kAckSubjectsChange.id;
+  };
+  return std::ranges::any_of(failure.error.risks, is_of_target) && !state.predecessor &&
          std::ranges::all_of(playbook::members_of(state.steps), is_untouched);
 }
 

@@ -264,6 +264,15 @@ TEST_SUITE("contract") {
   TEST_CASE("system: nats-server 2.10 meets the contract") {
     check_real_servers("2.10");
   }
+  TEST_CASE("system: nats-server 2.11 meets the contract") {
+    check_real_servers("2.11");
+  }
+  TEST_CASE("system: nats-server 2.12 meets the contract") {
+    check_real_servers("2.12");
+  }
+  TEST_CASE("system: nats-server 2.14 meets the contract") {
+    check_real_servers("2.14");
+  }
   TEST_CASE("system: the newest nats-server meets the contract") {
     check_real_servers("newest");
   }

@@ -8,7 +8,7 @@
 
 namespace {
 
-constexpr const char* kScalingVersions = "from=2.15.0 to=2.15.1";
+constexpr const char* kScalingVersions = "from=2.15.3 to=2.15.4";
 
 // A cluster in which each account T<n> has the R1 stream S<n>. A client that may not fail over
 // makes their outage long enough for scaling.

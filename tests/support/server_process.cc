@@ -81,18 +81,23 @@ std::vector<Release> Release::installed() {
 }
 
 Release Release::real(const std::string& line) {
-  const std::string newest = "2.15.";  // as in get-nats-servers
+  // As in get-nats-servers.
+  const std::string newest = "2.15.";
+  const std::vector<std::string> required = {"2.9.10", "2.10.27"};
   const auto series = line == "newest" ? newest : line + ".";
+  const auto is_of_series = [&](const std::string& version) {
+    return (version + ".").starts_with(series);
+  };
   auto releases = installed();
-  std::erase_if(releases, [&](const Release& release) {
-    return !(release.version + ".").starts_with(series);
-  });
-  if (releases.empty() && series == newest) skip_rest("nats-server " + newest + "x is missing");
+  std::erase_if(releases, [&](const Release& release) { return !is_of_series(release.version); });
+  if (releases.empty() && std::ranges::none_of(required, is_of_series))
+    skip_rest("nats-server " + series + "x is missing");
   if (releases.empty()) {
     throw std::runtime_error("no nats-server " + line + " in " + servers_directory().string() +
                              ": run tests/support/get-nats-servers");
   }
-  return releases.back();
+  const auto pinned = std::ranges::find_first_of(releases, required, {}, &Release::version);
+  return pinned == releases.end() ? releases.back() : *pinned;
 }
 
 ServerProcess::ServerProcess(ServerSettings settings) : settings_(std::move(settings)) {

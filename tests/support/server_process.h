@@ -23,10 +23,10 @@ struct Release {
   static Release broker();
   static Release broker_next();
 
-  // The last real nats-server of a series such as "2.10", or of the "newest" one that the tests know. Searched
-  // in $NATS_SERVERS/VERSION, by default where tests/support/get-nats-servers installs them. Throws
-  // an error with instructions if there is none: a missing server must not let tests pass. If the
-  // newest one is missing, the test is skipped, because Debian keeps it only for a while.
+  // A real nats-server of a series such as "2.10", or of the "newest" one that the tests know. Searched
+  // in $NATS_SERVERS/VERSION, by default where tests/support/get-nats-servers installs them. It is the
+  // release of Debian 12 or 13, or else the last one. If their series is missing, this throws: such a
+  // server must not let tests pass. For other series, the test is skipped.
   static Release real(const std::string& line);
 
   // All real ones in that directory, oldest first.

@@ -6,6 +6,7 @@
 #include "base/first_few.h"
 #include "clients/client_balance.h"
 #include "playbook/drain_policy.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <map>
@@ -139,9 +140,10 @@ class CanaryClients {
     }
     for (auto& [name, share] : shares_) {
       if (shortfall(share) <= 0 || counts.contains(name)) continue;
-      share.obstacle = has_old_server ? "servers before 2.10 cannot move individual clients"
-                                      : "natsctl does not move the only subscriber of a subject, "
-                                        "a short-lived client or an MQTT client";
+      share.obstacle = has_old_server
+                           ? rules::with_releases("only {kick-request} can move individual clients")
+                           : "natsctl does not move the only subscriber of a subject, "
+                             "a short-lived client or an MQTT client";
     }
     return chosen;
   }

@@ -16,6 +16,7 @@
 #include "net/nats_connection.h"
 #include "platform/platform.h"
 #include "playbook/drain_policy.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <functional>
@@ -39,7 +40,7 @@
 // resumes in lame duck mode, skipping phases 2 and 3. Otherwise, the client is left connected:
 // disconnecting it after the port closes would keep it offline until the server has restarted.
 //
-// Lame duck mode also shuts down JetStream. Clients that must find their consumer when they
+// Lame duck mode may also shut down JetStream. Clients that must find their consumer when they
 // reconnect are therefore retried while the port is open, if a consumer depends on this server.
 namespace actions {
 
@@ -91,9 +92,11 @@ Result<void> request_for_client(cluster::SystemAccount& system,
   auto response = system.request_server(id, operation, payload);
   if (response || response.error().code == ErrorCode::protocol) return {};
   if (response.error().code != ErrorCode::not_found) return std::move(response).error();
-  return Error(ErrorCode::not_found,
-               "the server does not respond to per-client requests; these require nats-server 2.10 "
-               "or later and the same system account as the server natsctl is connected to");
+  return Error(
+      ErrorCode::not_found,
+      rules::with_releases(
+          "the server does not respond to per-client requests; only {kick-request} "
+          "do, and only with the same system account as the server natsctl is connected to"));
 }
 
 Result<std::string> find_server_id(const cluster::Snapshot& snapshot, const std::string& node) {

@@ -13,6 +13,7 @@
 #include "plan/tls_settings.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <atomic>
@@ -30,7 +31,7 @@ using base::ErrorCode;
 constexpr auto kStrandedTimeout = std::chrono::seconds(8);
 constexpr int kMinStranded = 3;
 
-// The time for a server in lame duck mode to notify its clients; it shuts down JetStream first.
+// The time for a server in lame duck mode to notify its clients; it may shut down JetStream first.
 constexpr auto kNoticeTimeout = std::chrono::seconds(10);
 constexpr auto kNoticePollInterval = std::chrono::milliseconds(20);
 constexpr auto kUnobservedNoticeDelay =
@@ -124,7 +125,7 @@ bool has_no_routes(const Context& context, const std::string& node) {
   return sample && sample->routez && cluster::route_peers(*sample).empty();
 }
 
-// Detects that the grace period of a server has begun. It has then shut down JetStream, and the other
+// Detects that the grace period of a server has begun. It has then moved its leaders, and the other
 // servers no longer advertise it. Source: nats-server server/server.go, sendLDMToRoutes.
 class GracePeriod {
  public:
@@ -133,6 +134,9 @@ class GracePeriod {
     const auto now = context_.poller.cached();
     const auto* own = now.find(node);
     has_streams_ = own != nullptr && own->jetstream && own->jetstream->jsz.streams > 0;
+    keeps_jetstream_ =
+        own != nullptr && own->varz &&
+        rules::Behavior("lame-duck-stops-jetstream").is_missing_in(own->varz->version);
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
       const auto* sample = now.find(peer->name);
       if (peer->name == node || !sample || !sample->varz) continue;
@@ -165,19 +169,23 @@ class GracePeriod {
   }
 
  private:
-  // If no servers are advertised, infer the state from the closed port and the JetStream shutdown.
+  // If no servers are advertised, infer the state from the closed port and any JetStream shutdown.
   // The delay lets a Service drop the endpoint.
   bool has_been_in_lame_duck_mode() {
     if (!since_) {
       const auto health = context_.poller.request(node_,
                                                   cluster::MonitoringEndpoint::healthz,
                                                   base::Json::object({{"js-enabled-only", true}}));
-      const auto jsz = context_.poller.request(node_, cluster::MonitoringEndpoint::jsz, {});
-      if (!health || (*health)["status"].text() == "ok" || !jsz || !(*jsz)["disabled"].boolean())
-        return false;
+      if (!health || (*health)["status"].text() == "ok" || is_stopping_jetstream()) return false;
       since_ = context_.clock.now();
     }
     return context_.clock.now() - *since_ >= kUnobservedNoticeDelay;
+  }
+
+  bool is_stopping_jetstream() const {
+    if (keeps_jetstream_) return false;
+    const auto jsz = context_.poller.request(node_, cluster::MonitoringEndpoint::jsz, {});
+    return !jsz || !(*jsz)["disabled"].boolean();
   }
 
   std::optional<std::size_t> count_advertised() const {
@@ -188,6 +196,7 @@ class GracePeriod {
   const Context& context_;
   const std::string node_;
   bool has_streams_ = false;
+  bool keeps_jetstream_ = false;  // in lame duck mode
   bool had_clients_ = false;
   std::optional<base::Time> since_;
   std::optional<base::Time> begun_;

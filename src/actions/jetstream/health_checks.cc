@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/jetstream/health_checks.h"
 
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -38,8 +38,7 @@ bool is_exposed_to_health_checks(const cluster::Snapshot& now,
   const auto* replica = group.replica_on(node);
   if (replica == nullptr || !now.nodes.at(node).varz || group.is_in_memory()) return false;
   const auto& version = now.nodes.at(node).varz->version;
-  return rules::kHealthCheckResetsReplicas.is_in(version) &&
-         rules::kHealthCheckOnlyReports.is_missing_in(version) &&
+  return rules::Behavior("health-check-resets-replicas").is_in(version) &&
          !replica->stream->consumer_detail.empty();
 }
 

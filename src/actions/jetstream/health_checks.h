@@ -6,7 +6,7 @@
 #include <string>
 
 // Keeps other programs' /healthz requests away from the moment at which an R1 consumer gets more
-// replicas. On some versions, such a request erases its acks (rules::kHealthCheckResetsReplicas).
+// replicas. On some versions, such a request erases its acks (health-check-resets-replicas).
 //
 // /varz counts the requests, but not their options, so a harmless probe looks like any other. natsctl
 // therefore makes its change between two of them, and gives up only if they leave no time for that.

@@ -2,7 +2,7 @@
 #include "actions/jetstream/lost_raft_responses.h"
 
 #include "actions/common/server.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <optional>
@@ -76,12 +76,11 @@ StepResult restart_if_raft_responses_lost(Context& context, const plan::Node& no
   const auto first = context.poller.cached();
   if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
+  const rules::Behavior bug("may-lose-raft-responses");
   for (int restarts = 0; restarts < kMaxRestarts; ++restarts) {
     const auto lost = TRY(find_lost_contact(context, node));
     // On versions without the bug, missing responses only mean that the server is slow (I34).
-    if (!lost || !rules::kMayLoseRaftResponses.is_in(lost->version) ||
-        rules::kKeepsRaftResponses.is_in(lost->version))
-      return {};
+    if (!lost || !bug.is_in(lost->version)) return {};
 
     if (const auto safe = context.run.wait_until_safe_to_stop(); !safe) {
       context.add_note(
@@ -95,10 +94,11 @@ StepResult restart_if_raft_responses_lost(Context& context, const plan::Node& no
 
     context.add_note(
         fmt::format("restarted {} again because the JetStream meta leader {} had received no "
-                    "responses from it for {} (a startup bug in nats-server 2.10.23 to 2.10.29)",
+                    "responses from it for {} (a startup bug in nats-server {})",
                     node.name,
                     lost->leader,
-                    base::format_duration(lost->since_contact)));
+                    base::format_duration(lost->since_contact),
+                    bug.releases()));
     TRY(restart_at_once(context, node));
   }
   return {};

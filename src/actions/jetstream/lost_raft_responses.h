@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 
-// Works around a nats-server bug (rules::kMayLoseRaftResponses) in which a server receives messages
+// Works around a nats-server bug (may-lose-raft-responses) in which a server receives messages
 // from its Raft peers, but its responses never reach them. The goroutine that sends all Raft
 // responses (sendq.go, internalLoop) looks up the system account only once. If the account has not
 // been set yet (server.go, setSystemAccount), every response is dropped until the server restarts.

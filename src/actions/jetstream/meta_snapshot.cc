@@ -5,7 +5,7 @@
 #include "actions/jetstream/meta_leader.h"
 #include "base/first_few.h"
 #include "base/log.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <map>
 
@@ -20,10 +20,7 @@ using base::Result;
 constexpr auto kTriggeredSnapshotTimeout = std::chrono::seconds(3);
 
 bool replays_old_count(const std::string& version) {
-  if (rules::kStartsWithCurrentCount.is_in(version)) return false;
-  return rules::kReplaysOldCount212.is_in(version) ||
-         (rules::kReplaysOldCount211.is_in(version) &&
-          rules::kSnapshotAfterUpdate212.is_missing_in(version));
+  return rules::Behavior("starts-with-old-replica-count").is_in(version);
 }
 
 // Tracks the servers that still need a snapshot.

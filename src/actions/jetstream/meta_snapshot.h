@@ -7,7 +7,7 @@
 #include <string>
 
 // Makes servers store the current replica counts in a snapshot of the JetStream meta group. Until
-// then, some versions apply the previous count when they start (rules::kReplaysOldCount211).
+// then, some versions apply the previous count when they start (starts-with-old-replica-count).
 //
 // No API requests a snapshot. A server takes one when it becomes the meta leader, and once a minute.
 // The options meta_compact and meta_compact_size suppress both.

@@ -8,7 +8,7 @@
 #include <string>
 
 // After a crash, the replicas of a stream can hold different messages under the same sequences,
-// although all their counters match (rules::kReplaysOldCount211). Scaling down would then delete
+// although all their counters match (starts-with-old-replica-count). Scaling down would then delete
 // acked messages, so natsctl first compares the messages that were written since the scale-up.
 namespace actions {
 

@@ -85,6 +85,10 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
           fmt::format("{}, expected {}", base::count_of(count, "replica"), expected));
   }
 
+  // A change that includes a lost peer cannot finish before that is removed.
+  if (const auto change = leader->pending_change(); change && lost_count == 0)
+    return retryable_error("its replicas are still changing: " + *change);
+
   for (const auto& peer : leader->replicas()) {
     if (is_lost(peer)) continue;
     const auto problem = gates::replica_problem(jetstream, key, group, peer);

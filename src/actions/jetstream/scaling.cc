@@ -7,6 +7,7 @@
 #include "actions/jetstream/replica_readings.h"
 #include "actions/jetstream/replicas.h"
 #include "cluster/replication.h"
+#include "cluster/scaling_facts.h"
 #include "gates/condition.h"
 #include "playbook/forecast.h"
 
@@ -341,7 +342,7 @@ Result<Failures> restore_groups(Context& context, GroupKeys keys, IfMoved if_mov
   if (context.step.is_undo()) TRY(check_no_member_is_down(context));
   if (has_shrunk(context.scaled)) TRY(wait_for_publishers(context));
   const auto now = TRY(poll_all_streams(context));
-  if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
+  if (auto obstacle = rules::find_scaling_obstacle(cluster::scaling_in(now)); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
 
   forget_changed_groups(context, now);

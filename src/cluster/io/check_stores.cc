@@ -8,7 +8,8 @@
 #include "cluster/io/stream_access.h"
 #include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
-#include "rules/changes.h"
+#include "nats/version.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <utility>
@@ -213,8 +214,8 @@ class RestartedServer {
   }
 
   bool finds_missing_blocks_late() const {
-    return rules::kStreamIndex.is_in(varz().version) &&
-           rules::kChecksBlocksAtStart.is_missing_in(varz().version);
+    return rules::Behavior("stream-index").is_in(varz().version) &&
+           rules::Behavior("checks-blocks-at-start").is_missing_in(varz().version);
   }
 
   // The server must have read the index that its predecessor wrote. After a takeover, that version
@@ -223,8 +224,9 @@ class RestartedServer {
     const auto earlier = nats::Version::parse(before_.version);
     const auto current = nats::Version::parse(varz().version);
     if (!earlier || !current || *current < *earlier) return false;
-    return before_.server_id == varz().server_id ? rules::kChecksBlocksAtStart.is_in(*current)
-                                                 : rules::kStreamIndex.is_in(*earlier);
+    return before_.server_id == varz().server_id
+               ? rules::Behavior("checks-blocks-at-start").is_in(varz().version)
+               : rules::Behavior("stream-index").is_in(before_.version);
   }
 
   // Returns the streams to ask about. The others have more replicas, or have removed nothing so far.

@@ -7,7 +7,7 @@
 #include "net/credential_files.h"
 #include "plan/nats_context.h"
 #include "plan/tls_settings.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 

@@ -12,7 +12,7 @@
 #include "cluster/raft_groups.h"
 #include "cluster/removal_log.h"
 #include "cluster/temp_node_access.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <condition_variable>
@@ -95,8 +95,8 @@ void remove_jetstream(Sample& sample) {
 }
 
 bool may_reset_replicas(const std::optional<Sample>& sample) {
-  return sample && sample->varz && rules::kHealthCheckResetsReplicas.is_in(sample->varz->version) &&
-         rules::kHealthCheckOnlyReports.is_missing_in(sample->varz->version);
+  return sample && sample->varz &&
+         rules::Behavior("health-check-resets-replicas").is_in(sample->varz->version);
 }
 
 base::Json connz_options() {

@@ -69,7 +69,7 @@ class Poller {
   void ignore_jetstream(bool is_ignored);
 
   // Hold one while streams or consumers get new replicas. Some versions erase a consumer if /healthz
-  // checks it at that moment (rules::kHealthCheckResetsReplicas). Until the guard is destroyed, polls
+  // checks it at that moment (health-check-resets-replicas). Until the guard is destroyed, polls
   // do not request /healthz from a healthy server of such a version, so it counts only others.
   // Call fetch() before the change, so that no earlier request is still in flight.
   class ScalingGuard {

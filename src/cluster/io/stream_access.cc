@@ -2,7 +2,7 @@
 #include "cluster/io/stream_access.h"
 
 #include "cluster/io/leaders.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 
@@ -107,7 +107,7 @@ bool supports_backup(const RaftGroupView& stream, const Snapshot& now) {
   return std::all_of(stream.replicas.begin(), stream.replicas.end(), [&](const auto& replica) {
     const auto& varz = now.nodes.at(replica.node).varz;
     return replica.stream->config.storage != "memory" ||
-           (varz && rules::kMemorySnapshots.is_in(varz->version));
+           (varz && rules::Behavior("memory-snapshots").is_in(varz->version));
   });
 }
 

@@ -15,7 +15,7 @@
 #include "net/certificate.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
-#include "rules/rule_reader.h"
+#include "rules/catalog.h"
 #include "run/change_of_run.h"
 
 #include <algorithm>
@@ -116,7 +116,11 @@ rules::ReloadPrediction predict_reload(const Session& session,
     for (const auto& client : *clients)
       facts.clients.push_back(client.lang);
   }
-  return rules::predict_reload(rules::built_in_rules(), facts);
+  // After an edit in place, the files on the host are not what the server has loaded.
+  if (change.edited.empty())
+    facts.can_reload =
+        config::can_reload(*session.executors.at(node.name), sample.varz->version, next);
+  return rules::predict_reload(rules::catalog(), facts);
 }
 
 // Monitoring does not report credentials or certificates, so any edit in place may have changed them.

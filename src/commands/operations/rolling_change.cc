@@ -9,6 +9,7 @@
 #include "commands/operations/operation.h"
 #include "commands/partial_upgrade.h"
 #include "commands/previous_run.h"
+#include "commands/release_advice.h"
 #include "commands/unfinished_run.h"
 #include "output/console.h"
 #include "output/overview.h"
@@ -113,6 +114,7 @@ class RollingChange final : public Operation {
         .host_changes = on_hosts,
         .predecessor = review.predecessor,
         .caution = strict.empty() ? "" : strict.front().what + " " + strict.front().remedy};
+    const bool changes_version = !output::other_releases(review.plan, review.now).empty();
     const int width = settings.terminal().width;
     return (settings.verbose
                 ? output::wrap(playbook::to_text(review.plan, review.preview, width), width)
@@ -121,6 +123,9 @@ class RollingChange final : public Operation {
                review.plan, review.preview, review.now, details, settings.terminal()) +
            output::overview_row(
                "security", describe_advisory_change(review.advisories()), settings.terminal()) +
+           output::overview_row("catalog",
+                                changes_version ? describe_unreviewed(details.releases) : "",
+                                settings.terminal()) +
            output::overview_row(
                "mixed", mixed.empty() ? "" : mixed.front().what, settings.terminal());
   }

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/socket.h"
-#include "rules/changes.h"
+#include "rules/behavior.h"
 #include "tests/scenario/simulation/responses.h"
 #include "tests/scenario/simulation/simulation.h"
 
@@ -136,7 +136,8 @@ class Connection final : public net::NatsConnection {
           (tokens[3] != "PING" && tokens[3] != host.server->id))
         continue;
       const auto& varz = host.server->varz;
-      if ((tokens[4] == "KICK" || tokens[4] == "LDM") && !rules::kKickRequest.is_in(varz.version))
+      if ((tokens[4] == "KICK" || tokens[4] == "LDM") &&
+          !rules::Behavior("kick-request").is_in(varz.version))
         continue;
       auto response = Json::object({{"server",
                                      Json::object({{"id", varz.server_id},

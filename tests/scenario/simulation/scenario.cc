@@ -59,6 +59,7 @@ Scenario::Scenario() : variables_(prefer_memory()) {
     variables_.emplace_back(name, directory_ / "home");
   for (const auto* name : {"NATSCTL_ACCEPT",
                            "NATSCTL_ADVISORIES",
+                           "NATSCTL_CATALOG",
                            "NATSCTL_NOTIFY",
                            "NATSCTL_RELEASE_MIRROR",
                            "NATS_CONTEXT",

@@ -155,7 +155,7 @@ TEST_SUITE("containers: orchestrators") {
     engine.load(engine.archive_of(next, image_of(next)));
     e2e::JetStreamClient(urls).make_stream("ORDERS", 3);
     e2e::Traffic traffic(urls, "ORDERS.new");
-    natsctl.run_script(base::replace_all(how_to_block("sh"), "nats:2.14.5", image_of(next)));
+    natsctl.run_script(base::replace_all(how_to_block("sh"), "nats:2.15.4", image_of(next)));
     INFO(natsctl.output());
     for (const std::string server : {"n1", "n2", "n3"})
       CHECK(natsctl.output().find(server + " drained") != std::string::npos);

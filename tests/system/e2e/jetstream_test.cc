@@ -88,9 +88,39 @@ void fill(JetStreamClient& client) {
   client.work("WORK", "WORKER", 20, 20);
 }
 
+// The test is skipped unless $NATS_SERVERS has both series.
+void check_upgrade_to_next_series(const std::string& from, const std::string& to) {
+  Cluster cluster(from, to);
+  JetStreamClient client(cluster.urls);
+  fill(client);
+  e2e::Traffic traffic(cluster.urls, "ORDERS.2");
+  const auto result = cluster.upgrade();
+  REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+  for (const auto& node : cluster.options.members)
+    CHECK(cluster.testbed->version(node) == cluster.options.to.version);
+  const int taken = traffic.finish();
+  CHECK(client.state("ORDERS")["messages"].integer() >= kMessages + taken);
+  CHECK(ack_floor(client, "ORDERS", "READER") == 10);
+  CHECK(client.state("WORK")["messages"].integer() == kMessages - 20);
+  for (const auto* stream : {"SINGLE", "CACHE"})
+    CHECK(client.state(stream)["messages"].integer() == kMessages);
+}
+
 }  // namespace
 
 TEST_SUITE("e2e: jetstream") {
+  TEST_CASE("nats-server 2.11 is upgraded to 2.12 under traffic, and keeps every message") {
+    check_upgrade_to_next_series("2.11", "2.12");
+  }
+
+  TEST_CASE("nats-server 2.12 is upgraded to 2.14 under traffic, and keeps every message") {
+    check_upgrade_to_next_series("2.12", "2.14");
+  }
+
+  TEST_CASE("nats-server 2.14 is upgraded to 2.15 under traffic, and keeps every message") {
+    check_upgrade_to_next_series("2.14", "2.15");
+  }
+
   TEST_CASE("slow: no replica of a busy work queue keeps acknowledged messages across 2.11") {
     Cluster cluster("2.10", "newest");
     JetStreamClient client(cluster.urls);

@@ -166,7 +166,7 @@ TEST_CASE("2.9 refuses to rebalance, and is upgraded with lame duck mode without
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
   CHECK(rebalanced.exit_code != 0);
-  CHECK(rebalanced.has("servers before 2.10 cannot move individual clients"));
+  CHECK(rebalanced.has("only 2.10 and later can move individual clients"));
   CHECK(cluster.load()["n1"] == 9);
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);

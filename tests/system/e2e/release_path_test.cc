@@ -56,7 +56,7 @@ TEST_CASE_FIXTURE(PathFixture,
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.15.1"});
   CHECK(path.findings.empty());
-  CHECK(path.omissions.starts_with("skipping 2.10.29, 2.11.17, 2.12.15, 2.14.7: "));
+  CHECK(path.omissions.starts_with("skipping 2.10.29, 2.11.17, 2.12.15, 2.14.11: "));
 }
 
 TEST_CASE_FIXTURE(PathFixture, "an unavailable series is reported, and skipping it is a risk") {

@@ -125,14 +125,33 @@ TEST_SUITE("install: scripts") {
       CHECK_FALSE_MESSAGE(succeeds(get + series), output);
   }
 
-  TEST_CASE_FIXTURE(ScriptFixture, "the weekly check fails for a series that the catalog lacks") {
+  TEST_CASE_FIXTURE(ScriptFixture,
+                    "get-nats-servers gets the latest patch, and names missing series") {
+    CHECK_MESSAGE(
+        succeeds(R"(export DEBIAN_MIRROR= NATS_SERVERS=servers NATSCTL_RELEASE_MIRROR=file://$PWD
+        for version in 2.9.10 2.10.27 2.15.1; do install -D /dev/null servers/$version/nats-server; done
+        name=nats-server-v2.15.10-linux-$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+        mkdir -p v2.15.10/$name; cd v2.15.10; echo 'echo nats-server: v2.15.10' >$name/nats-server; chmod +x $name/nats-server
+        tar -czf $name.tar.gz $name; sha256sum $name.tar.gz >SHA256SUMS; cd ..
+        git init -q .; git -c user.name=n -c user.email=n@example.org commit -q --allow-empty -m empty
+        for tag in v2.15.9 v2.15.10 v2.15.11-RC.1; do git tag $tag; done
+        NATS_REPOSITORY=$PWD "$PROJECT/tests/support/get-nats-servers" --latest 2.15)"),
+        output);
+    CHECK(std::filesystem::exists(dir / "servers/2.15.10/nats-server"));
+    CHECK_MESSAGE(has("2.11 2.12 2.14"), output);
+  }
+
+  TEST_CASE_FIXTURE(ScriptFixture,
+                    "the weekly check fails for a series or a patch that the catalog lacks") {
     const std::string check = R"("$PROJECT/.ci/check-catalog" .)";
     CHECK_MESSAGE(succeeds(R"(git init -q .
         git -c user.name=n -c user.email=n@example.org commit -q --allow-empty -m empty
-        for tag in v1.4.1 v2.8.4 v2.9.0 v2.15.9 v2.99.0-RC.1; do git tag $tag; done; )" +
+        for tag in v1.4.1 v2.8.4 v2.9.0 v2.15.4 v2.99.0-RC.1; do git tag $tag; done; )" +
                            check),
                   output);
-    CHECK_FALSE(succeeds("git tag v2.99.0; " + check));
+    CHECK_FALSE(succeeds("git tag v2.14.99; " + check));
+    CHECK_MESSAGE(has("2.14.99"), output);
+    CHECK_FALSE(succeeds("git tag -d v2.14.99; git tag v2.99.0; " + check));
     CHECK_MESSAGE(has("lacks nats-server 2.99."), output);
   }
 }

@@ -225,7 +225,7 @@ TEST_SUITE("streams") {
               "ephemeral"));
     versions["A"] = "2.9.10";
     CHECK(has(decision([](auto&, auto& stream) { stream.config.storage = "memory"; }),
-              "on 2.9, a restarted replica"));
+              "on versions before 2.10, a restarted replica"));
     versions["A"] = "2.15.1";
     CHECK(has(decision(), "two leaders"));
     versions["B"] = versions["D"] = "2.15.1";

@@ -86,6 +86,22 @@ TEST_SUITE("cluster: flow tracker") {
     CHECK(watch.outages().longest == 9s);  // it has not ended
   }
 
+  TEST_CASE_FIXTURE(Flowing,
+                    "lame duck mode is no outage if the server keeps serving its streams") {
+    stream().replicas = 1;
+    stream().copies = {"A"};
+    servers.change("A", [](auto& server) { server.version = "2.15.4"; });
+    pass(2);
+    servers.change("A", [](auto& server) { server.healthy = false; });
+    pass(10);
+    CHECK(watch.outages().longest == 0s);
+    servers.change("A", [](auto& server) { server.restart("2.15.4"); });
+    pass(2);
+    servers.change("A", [](auto& server) { server.healthy = true; });
+    pass(1);
+    CHECK(watch.outages().longest == 3s);
+  }
+
   TEST_CASE_FIXTURE(Flowing, "the time in which no server responds is unknown, and no outage") {
     stream().replicas = 1;
     stream().copies = {"A"};

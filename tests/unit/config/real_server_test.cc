@@ -24,9 +24,8 @@ std::string find_rejection(const support::Release& release, const std::string& c
 
 TEST_SUITE("config: real servers") {
   TEST_CASE("a warning of nats-server -t is no rejection, and does not hide an error") {
-    for (const std::string series : {"2.9", "2.10", "2.15"}) {
-      CAPTURE(series);
-      const auto release = support::Release::real(series);
+    for (const auto& release : support::Release::installed()) {
+      CAPTURE(release.version);
       for (const std::string warned :
            {"write_deadline: 2",
             "cluster { port: 1, routes: [nats://a:1, nats://a:1] }",

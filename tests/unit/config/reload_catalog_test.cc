@@ -77,6 +77,8 @@ prof_block_rate 1
 no_fast_producer_stall true
 ocsp_cache false
 max_pending 99000000
+max_connect_line 9000
+feature_flags { js_ack_fc_v2: true }
 max_subscriptions 1000
 max_closed_clients 7
 lame_duck_duration "40s"
@@ -110,6 +112,7 @@ jetstream.store_dir DIR/other
 jetstream.meta_compact 100
 jetstream.meta_compact_size 1MB
 jetstream.meta_compact_sync true
+jetstream.limits { max_ack_pending: 9 }
 )";
 
 constexpr const char* kMqttEdits = R"(mqtt.ack_wait "9s"
@@ -163,7 +166,8 @@ TEST_SUITE("config: reload catalog") {
     compare_with_servers("cluster { name: c, LISTEN, TLS }\ngateway { name: c, LISTEN, TLS }",
                          kClusterEdits);
     compare_with_servers("", kJetStreamEdits);
-    compare_with_servers("jetstream { store_dir: DIR }\nmqtt { LISTEN, TLS }", kMqttEdits);
+    compare_with_servers("jetstream { store_dir: DIR }\nmqtt { LISTEN, max_ack_pending: 5, TLS }",
+                         kMqttEdits);
   }
 
   TEST_CASE("leaf node remotes are added and removed by a reload where real servers can do that") {
@@ -287,6 +291,53 @@ TEST_SUITE("config: reload catalog") {
     CHECK(restarts({2, 9, 10}, true));
     CHECK_FALSE(restarts({2, 9, 10}, false));
     CHECK_FALSE(restarts({2, 10, 8}, true));
+  }
+
+  TEST_CASE("the answer of the binary decides, except for a reload that is known to do harm") {
+    const auto restarts = [](const char* key, std::optional<bool> answer) {
+      const rules::ReloadFacts facts{
+          .version = {2, 15, 4}, .changes = {{key}}, .can_reload = answer};
+      return !rules::predict_reload(rules::built_in_rules(), facts).restart_reasons.empty();
+    };
+    CHECK(restarts("unheard_of", std::nullopt));
+    CHECK_FALSE(restarts("unheard_of", true));
+    CHECK_FALSE(restarts("ping_max", std::nullopt));
+    CHECK(restarts("ping_max", false));
+    CHECK(restarts("cluster.name", true));
+  }
+
+  TEST_CASE("a reload that would leak memory or stop a feature is a restart until its fix") {
+    const std::string system = "jetstream {}, system_account: SYS, accounts { SYS {}";
+
+    const struct {
+      std::string exposed, healthy;
+      const char *last_affected, *fixed;
+    } bugs[] = {{system + " }", system + ", APP { jetstream: enabled } }", "2.14.7", "2.14.8"},
+                {"mqtt { tls {} }", "mqtt { tls {}, max_ack_pending: 9 }", "2.15.0", "2.15.1"},
+                {"resolver { type: cache }", "resolver { type: full }", "2.15.3", "2.15.4"}};
+
+    const auto restarts = [](const char* version, const std::string& text) {
+      const auto config = support::server_config(text);
+      return !predict(version, config, config).restart_reasons.empty();
+    };
+    for (const auto& bug : bugs) {
+      CAPTURE(bug.exposed);
+      CHECK(restarts(bug.last_affected, bug.exposed));
+      CHECK_FALSE(restarts(bug.last_affected, bug.healthy));
+      CHECK_FALSE(restarts(bug.fixed, bug.exposed));
+    }
+  }
+
+  TEST_CASE("the clients of auth callout are warned of until the fix") {
+    const auto config = support::server_config("authorization { auth_callout { issuer: a } }");
+    CHECK(predict("2.15.2", config, config).caveats.size() == 1);
+    CHECK(predict("2.15.3", config, config).caveats.empty());
+  }
+
+  TEST_CASE("a route may be a list of addresses") {
+    CHECK(support::server_config("cluster { routes: [[nats://a:1, nats://b:1], nats://c:1] }")
+              .routes()
+              .size() == 3);
   }
 
   TEST_CASE("only changes that affect connected clients have a caveat") {

@@ -196,6 +196,9 @@ TEST_SUITE("manual") {
          kRuns +
              " check rollback abort rehearse drill add-temp-node remove-temp-node drain rebalance"},
         {"--advisories", "check upgrade status explain"},
+        {"--catalog",
+         kRuns + " check status rollback abort rehearse drill add-temp-node remove-temp-node drain "
+                 "rebalance explain runbook controller report"},
         {"--only", "upgrade restart"},
         {"--config", "rehearse reload"},
         {"--snapshot", "rehearse discover"},

@@ -185,6 +185,14 @@ TEST_SUITE("gates: jetstream") {
     }
   }
 
+  TEST_CASE("a replica without a vote is not current, even if it has every message") {
+    JetStreamFixture fixture;
+    fixture.show_twice([](const auto& node, auto& jsz) {
+      if (node == "A") support::stream_peer(jsz, "ORDERS", "D").pending = true;
+    });
+    CHECK(has(fixture.unmet("replicas-current"), "without a vote"));
+  }
+
   TEST_CASE("a peer reported as both current and offline counts as offline") {
     JetStreamFixture fixture;
     fixture.show([](const auto& node, auto& jsz) {

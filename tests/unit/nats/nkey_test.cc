@@ -7,6 +7,15 @@
 
 // Seeds and keys as the nkeys library of NATS pairs them.
 TEST_SUITE("nats: nkey") {
+  TEST_CASE("a post-quantum seed is recognized, and refused with a remedy") {
+    const auto seed = "SUPQ2" + std::string(56, 'A');
+    REQUIRE(nats::seed_in("-----BEGIN USER NKEY SEED-----\n" + seed + "\n"));
+    const auto key = nats::public_nkey(seed);
+    REQUIRE_FALSE(key);
+    CHECK(key.error().what.contains("ML-DSA"));
+    CHECK(key.error().what.contains("Ed25519"));
+  }
+
   TEST_CASE("a seed has one public key, of the seed's kind") {
     CHECK(*nats::public_nkey("SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y") ==
           "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK");

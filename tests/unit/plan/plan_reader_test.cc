@@ -341,7 +341,7 @@ TEST_SUITE("plan: plan errors") {
     CHECK(read(text).problems ==
           "/cluster/plan.yaml:5:3: release: unknown key 'versoin'; did you mean 'version'?\n"
           "/cluster/plan.yaml:6:3: release.binary: {release.version} requires a full version in "
-          "release.version, such as 2.14.7\n"
+          "release.version, such as 2.15.4\n"
           "/cluster/plan.yaml:9:16: nodes[1].client: invalid address 'here'; expected HOST:PORT, "
           "for example 127.0.0.1:4222\n"
           "/cluster/plan.yaml:15:12: policy.drain.duration: invalid duration 'soon'; expected a "
@@ -416,7 +416,7 @@ TEST_SUITE("plan: plan errors") {
          "jetstream, rebalance, on_failure, accept"},
         {"  version: 2.10.29",
          "  version: newest",
-         "5:3: release.version: 'newest' is not a version; expected a value such as 2.14.7, 2.14 "
+         "5:3: release.version: 'newest' is not a version; expected a value such as 2.15.4, 2.15 "
          "or latest"},
         {"  version: 2.10.29",
          "  version: 2.10.29\n  sha256: abc",

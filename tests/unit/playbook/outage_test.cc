@@ -47,8 +47,8 @@ TEST_SUITE("playbook: outage") {
   TEST_CASE_FIXTURE(Member, "an outage without a bound is expected only where scaling is unsafe") {
     CHECK(outages() == plan::ShortOutages{{"A", playbook::kOutageNotEstimated}});
     CHECK(playbook::is_outage_expected(outages(), "A"));
-    SUBCASE("not from 2.15") {
-      view.nodes["A"].version = "2.15.1";
+    SUBCASE("not from 2.15.3") {
+      view.nodes["A"].version = "2.15.3";
     }
     SUBCASE("not if the operator chooses the streams") {
       plan.policy.jetstream.keep_online.emplace();

@@ -6,6 +6,7 @@
 #include "base/ownership.h"
 #include "base/process.h"
 #include "base/wait.h"
+#include "net/download.h"
 #include "tests/support/eventually.h"
 #include "tests/support/other_user.h"
 #include "tests/support/release_server.h"
@@ -243,6 +244,49 @@ TEST_SUITE("release: release downloads") {
       REQUIRE(version);
       CHECK(*version == "2.14.5");
     }
+  }
+
+  TEST_CASE("a tag is no release until its files exist") {
+    support::ScriptedServer git;
+    git.respond({200, 404}, "003fd8f1 refs/tags/v2.15.4\n003fd8f1 refs/tags/v2.15.5\n0000");
+    CHECK(*release::resolve_version("2.15", {.mirror = git.url()}) == "2.15.4");
+    CHECK(git.requests().back().target == "/v2.15.5/SHA256SUMS");
+  }
+
+  TEST_CASE("the list of releases is given up at its timeout") {
+    support::ScriptedServer mirror;
+    mirror.respond({support::ScriptedServer::kHang});
+    const auto list = release::list_releases({.mirror = mirror.url()}, base::milliseconds(100));
+    REQUIRE_FALSE(list);
+    CHECK(list.error().code == ErrorCode::io);
+    CHECK(list.error().what.contains("no response within 100ms"));
+  }
+
+  TEST_CASE("a download follows relative redirects, and waits for a busy server that asks for it") {
+    const support::ScopedVariable no_proxy("no_proxy", "*");
+    httplib::Server server;
+    std::atomic<int> requests = 0;
+    server.Get("/a/b/old",
+               [](const auto&, auto& response) { response.set_redirect("../c/new?x=1"); });
+    server.Get("/a/c/new", [&](const auto& request, auto& response) {
+      response.status = ++requests == 1 ? 429 : 200;
+      response.set_header("Retry-After", "0");
+      response.set_content(request.get_param_value("x"), "text/plain");
+    });
+    server.Get("/busy", [](const auto&, auto& response) {
+      response.status = 503;
+      response.set_header("Retry-After", "3600");
+    });
+    const auto origin = fmt::format("http://127.0.0.1:{}", server.bind_to_any_port("127.0.0.1"));
+    const std::jthread thread([&] { server.listen_after_bind(); });
+    support::eventually("the server runs", [&] { return server.is_running(); });
+    const auto file = net::download({.url = origin + "/a/b/old", .max_bytes = 100});
+    const auto busy = net::download({.url = origin + "/busy", .max_bytes = 100});
+    server.stop();
+    REQUIRE((file && busy));
+    CHECK(file->body == "1");
+    CHECK(requests == 2);
+    CHECK(busy->status == 503);
   }
 
   TEST_CASE("the proxy is chosen with the rules of curl") {

@@ -24,20 +24,22 @@ TEST_SUITE("rules: advisories") {
 
   TEST_CASE("a fix is named for each affected range") {
     const auto& catalog = rules::built_in_rules();
-    const auto spans =
-        rules::affected_releases(catalog, *rules::find_advisory(catalog, "CVE-2026-58213"));
+    const auto spans = catalog.spans_of(rules::find_advisory(catalog, "CVE-2026-58213")->affects);
     REQUIRE(spans.size() == 2);
     CHECK(spans.front().last.text() == "2.12.8");
-    CHECK(spans.front().fixed == nats::Version{2, 12, 9});
+    CHECK(spans.front().next == nats::Version{2, 12, 9});
     CHECK(spans.back().first == spans.back().last);
-    CHECK(spans.back().fixed == nats::Version{2, 14, 1});
+    CHECK(spans.back().next == nats::Version{2, 14, 1});
   }
 
   TEST_CASE("the smallest upgrade without advisories stays in the series if it can") {
-    const auto smallest = [](const std::string& running) {
-      return rules::first_release_without_advisories(rules::built_in_rules(),
-                                                     cluster(running, running));
+    auto catalog = rules::built_in_rules();
+    const auto smallest = [&](const std::string& running) {
+      return rules::first_release_without_advisories(catalog, cluster(running, running));
     };
+    CHECK(smallest("2.12.3") == nats::Version{2, 15, 4});
+    std::erase_if(catalog.advisories,
+                  [](const auto& one) { return one.id.starts_with("commit-"); });
     CHECK(smallest("2.12.3") == nats::Version{2, 12, 12});
     CHECK(smallest("2.10.29") == nats::Version{2, 12, 12});
     CHECK(smallest("2.14.1") == nats::Version{2, 14, 3});

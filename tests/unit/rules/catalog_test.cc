@@ -6,8 +6,11 @@ using namespace rules_fixture;
 
 namespace {
 
-rules::Advice advice_for(const std::string& running) {
-  return rules::advise(rules::built_in_rules(), cluster(running, running)).value();
+using Releases = std::vector<nats::Version>;
+
+rules::Advice advice_for(const std::string& running,
+                         const base::Result<Releases>& listed = Releases()) {
+  return rules::advise(rules::built_in_rules(), cluster(running, running), listed).value();
 }
 
 bool is_affected(const std::string& running, const std::string& id) {
@@ -66,13 +69,28 @@ TEST_SUITE("rules: catalog") {
   }
 
   TEST_CASE("the advice is the last release of the nearest supported series") {
-    CHECK(advice_for("2.10.27").recommended->text() == "2.14.7");
+    CHECK(advice_for("2.10.27").recommended->text() == "2.15.4");
     CHECK_FALSE(advice_for("2.10.27").series->is_supported);
-    CHECK(advice_for("2.14.1").recommended->text() == "2.14.7");
-    CHECK_FALSE(advice_for("2.14.7").recommended);
+    CHECK(advice_for("2.15.1").recommended->text() == "2.15.4");
+    CHECK_FALSE(advice_for("2.15.4").recommended);
     CHECK_FALSE(advice_for("2.15.9").recommended);
     CHECK_FALSE(advice_for("3.0.0").recommended);
     CHECK(advice_for("3.0.0").series == nullptr);
+  }
+
+  TEST_CASE("the list of releases adds patches to the advice, but no unknown series") {
+    const auto advice = advice_for("2.15.4", Releases{{2, 14, 12}, {2, 15, 6}, {2, 16, 0}});
+    CHECK(advice.recommended->text() == "2.15.6");
+    CHECK(advice.newest->text() == "2.16.0");
+    CHECK_FALSE(rules::built_in_rules().has_reviewed(*advice.recommended));
+    CHECK(rules::built_in_rules().has_reviewed({2, 15, 4}));
+    CHECK(advice_for("2.15.1", Releases{{2, 15, 2}}).recommended->text() == "2.15.4");
+  }
+
+  TEST_CASE("a patch number that was never tagged is no release") {
+    const auto releases = rules::built_in_rules().releases();
+    CHECK_FALSE(std::ranges::contains(releases, nats::Version{2, 11, 13}));
+    CHECK(std::ranges::contains(releases, nats::Version{2, 11, 14}));
   }
 
   TEST_CASE("the advice has the defects and advisories of the running release") {
@@ -82,7 +100,7 @@ TEST_SUITE("rules: catalog") {
     CHECK(is_affected("2.11.0", "CVE-2025-30215"));
     CHECK_FALSE(is_affected("2.10.27", "CVE-2025-30215"));
     CHECK(advice_for("2.10.26").advisories.front()->severity == "critical");
-    CHECK(advice_for("2.14.7").advisories.empty());
+    CHECK(advice_for("2.15.4").advisories.empty());
     CHECK(problems(core("2.10.26", "2.10.26")).empty());
   }
 }

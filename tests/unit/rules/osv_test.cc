@@ -35,6 +35,23 @@ const std::string kFixedIn2149 = R"({"introduced": "2.14.0"}, {"fixed": "2.14.9"
 }  // namespace
 
 TEST_SUITE("rules: OSV") {
+  TEST_CASE(
+      "a fix that names a commit affects the known releases only if it is newer than they are") {
+    const auto is_open = [](const std::string& date) {
+      const auto events =
+          R"({"introduced": "0"}, {"fixed": "0.0.0-)" + date + R"(120000-abcdef123456"})";
+      return is_affected(merged_with(osv_entry("GO-2099-1", events)), "GO-2099-1", "2.15.4");
+    };
+    CHECK_FALSE(is_open("20200101"));
+    CHECK(is_open("20990101"));
+  }
+
+  TEST_CASE("spaces around a severity are ignored") {
+    const auto catalog = merged_with(
+        osv_entry("GO-2099-1", kFixedIn2149, R"("database_specific": {"severity": " HIGH "}, )"));
+    CHECK(rules::find_advisory(catalog, "GO-2099-1")->severity == "high");
+  }
+
   TEST_CASE("an entry, an array and a reply of the API are read alike") {
     const auto entry = osv_entry("GO-2099-1", kFixedIn2149, R"("aliases": ["CVE-2099-1"], )");
     for (const auto& text : {entry, "[" + entry + "]", R"({"vulns": [)" + entry + "]}"}) {
@@ -78,16 +95,19 @@ TEST_SUITE("rules: OSV") {
         merged_with("[" + osv_entry("A", open, R"("withdrawn": "2027-01-01T00:00:00Z", )") + "," +
                     osv_entry("B", open, "", "github.com/nats-io/jwt") + "," +
                     osv_entry("C", open, "", "github.com/nats-io/nats-server") + "]");
-    CHECK(rules::advisories_of(catalog, {2, 15, 1}).empty());
+    CHECK(rules::advisories_of(catalog, {2, 15, 4}).empty());
   }
 
   TEST_CASE("a fix may be newer than the catalog, and an advisory may have none") {
-    const auto catalog = merged_with("[" + osv_entry("FIXED", kFixedIn2149) + "," +
-                                     osv_entry("OPEN", R"({"introduced": "2.14.0"})") + "]");
-    const auto advice = rules::advise(catalog, rules_fixture::cluster("2.14.7", "2.14.7"))
-                            .value_or(rules::Advice());
-    CHECK(advice.smallest_fix == nats::Version{2, 14, 9});
-    CHECK(advice.recommended == nats::Version{2, 14, 9});
+    const auto catalog =
+        merged_with("[" + osv_entry("FIXED", R"({"introduced": "2.15.0"}, {"fixed": "2.15.99"})") +
+                    "," + osv_entry("OPEN", R"({"introduced": "2.15.0"})") + "]");
+    const auto advice =
+        rules::advise(
+            catalog, rules_fixture::cluster("2.15.4", "2.15.4"), std::vector<nats::Version>())
+            .value_or(rules::Advice());
+    CHECK(advice.smallest_fix == nats::Version{2, 15, 99});
+    CHECK(advice.recommended == nats::Version{2, 15, 99});
     REQUIRE(advice.unfixed.size() == 1);
     CHECK(advice.unfixed.front()->id == "OPEN");
   }

@@ -32,10 +32,10 @@ std::string path_among(const Facts& facts, const std::string& releases) {
 }  // namespace
 
 TEST_CASE("the path has the last patch of the running series, and then every series") {
-  CHECK(recommended_for(cluster("2.9.10", "2.15.1")) == "2.9.25 2.10.29 2.11.17 2.12.15 2.14.7");
+  CHECK(recommended_for(cluster("2.9.10", "2.15.1")) == "2.9.25 2.10.29 2.11.17 2.12.15 2.14.11");
   CHECK(recommended_for(cluster("2.10.18", "2.12.15")) == "2.10.29 2.11.17");
-  CHECK(recommended_for(cluster("2.14.5", "2.15.1")) == "2.14.7");
-  CHECK(recommended_for(cluster("2.14.7", "2.15.1")).empty());
+  CHECK(recommended_for(cluster("2.14.5", "2.15.1")) == "2.14.11");
+  CHECK(recommended_for(cluster("2.14.11", "2.15.1")).empty());
   CHECK(recommended_for(cluster("2.12.1", "2.12.14")).empty());
 }
 
@@ -50,7 +50,8 @@ TEST_CASE("core NATS, a single server, a downgrade and a restart need no interme
 
 TEST_CASE("skipping a series is a risk only with JetStream in a cluster") {
   CHECK(names(cluster("2.10.29", "2.12.15"), "series-skipped", "skips 2.11."));
-  CHECK(names(cluster("2.15.1", "2.11.9"), "series-skipped", "2.15.1 → 2.14.7 → 2.12.15 → 2.11.9"));
+  CHECK(
+      names(cluster("2.15.1", "2.11.9"), "series-skipped", "2.15.1 → 2.14.11 → 2.12.15 → 2.11.9"));
   CHECK(verdict(cluster("2.12.15", "2.14.5"), "series-skipped") == "");  // there is no 2.13
   CHECK(verdict(core("2.10.29", "2.12.15"), "series-skipped") == "");
 }
@@ -73,6 +74,7 @@ TEST_CASE("a path avoids a release whose defect the cluster is exposed to, if it
   const auto defect = std::ranges::find_if(catalog.incompatibilities, [](const auto& one) {
     return one.description.id == "scheduled-messages";
   });
+  catalog.series.at(catalog.series.size() - 2).is_supported = true;
   defect->rules.front().to = *rules::Range::parse(">=2.14.5 <2.15");
   const auto plain = cluster("2.12.15", "2.15.1");
   const auto exposed =
@@ -81,8 +83,10 @@ TEST_CASE("a path avoids a release whose defect the cluster is exposed to, if it
   CHECK(path_text(rules::hops_among(catalog, plain, {{2, 14, 3}, {2, 14, 5}})) == "2.14.5");
   CHECK(path_text(rules::hops_among(catalog, exposed, {{2, 14, 3}, {2, 14, 5}})) == "2.14.3");
   CHECK(path_text(rules::hops_among(catalog, exposed, {{2, 14, 5}, {2, 14, 7}})) == "2.14.7");
-  CHECK(rules::advise(catalog, plain)->recommended->text() == "2.14.7");
-  CHECK(rules::advise(catalog, exposed)->recommended->text() == "2.15.1");
+  CHECK(rules::advise(catalog, plain, std::vector<nats::Version>())->recommended->text() ==
+        "2.14.11");
+  CHECK(rules::advise(catalog, exposed, std::vector<nats::Version>())->recommended->text() ==
+        "2.15.4");
 }
 
 TEST_CASE("a hop waits for the compaction of logs that may contain rejected writes") {
@@ -97,7 +101,7 @@ TEST_CASE("no hop of the recommended path has a risk, and the direct upgrade nam
   for (const auto& facts : {plain, with(plain, kMirror)}) {
     const auto direct = rules::evaluate_upgrade(rules::built_in_rules(), facts);
     CHECK(findings::with_id(direct, "series-skipped").at(0).remedy ==
-          "Follow the path 2.9.10 → 2.9.25 → 2.10.29 → 2.11.17 → 2.12.15 → 2.14.7 → 2.15.1.");
+          "Follow the path 2.9.10 → 2.9.25 → 2.10.29 → 2.11.17 → 2.12.15 → 2.14.11 → 2.15.1.");
     const auto path = base::split("2.9.10 " + recommended_for(facts) + " 2.15.1", ' ');
     for (std::size_t i = 1; i < path.size(); ++i)
       CHECK(problems(rules::facts_of_hop(facts, path[i - 1], path[i])).empty());

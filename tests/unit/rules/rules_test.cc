@@ -12,14 +12,21 @@ TEST_CASE("the built-in rules are valid and complete") {
   base::Problems mistakes;
   const auto read = rules::read_rules("rules.yaml", std::string(rules::built_in_text()), mistakes);
   CHECK(base::to_text(mistakes) == "");
+  CHECK(read.unknown.empty());
+  for (const auto* rows : {&read.reload_keys, &read.reload_bugs}) {
+    for (const auto& row : *rows)
+      CHECK(row.unknown.empty());
+  }
   CHECK(rules::descriptions().size() == read.incompatibilities.size());
   for (const auto& incompatibility : read.incompatibilities) {
     const auto& description = incompatibility.description;
     CAPTURE(description.id);
     CHECK_FALSE(description.source.empty());
     std::vector texts = {description.why, description.explanation, incompatibility.remedy};
-    for (const auto& rule : incompatibility.rules)
+    for (const auto& rule : incompatibility.rules) {
+      CHECK(rule.unknown.empty());
       texts.push_back(rule.what);
+    }
     for (const auto& text : texts) {
       CHECK(text.ends_with('.'));
       CHECK(text.find("PR ") == std::string::npos);
@@ -31,7 +38,7 @@ TEST_CASE("all errors in a rules file are reported at once") {
   base::Problems mistakes;
   rules::read_rules(
       "r.yaml",
-      "reviewed: 2026-01-01\nseries: []\nadvisories: []\n"
+      "format: 1\nreviewed: 2026-01-01\nseries: []\nadvisories: []\n"
       "milestones: [{ since: 2.10, index: 1, api_level: 0 }]\n"
       "incompatibilities:\n"
       "  - { id: a, severity: note, why: s, remedy: w, explanation: e, source: x,\n"
@@ -40,7 +47,7 @@ TEST_CASE("all errors in a rules file are reported at once") {
       "      rules: [{ kind: upgrade, what: s, from: about 2, when: { moon: full } }] }\n",
       mistakes);
   const auto text = base::to_text(mistakes);
-  for (const auto* part : {"2.10", "sideways", "warning", "about", "moon", "duplicate ID 'a'"}) {
+  for (const auto* part : {"2.10", "no series", "behaviors", "about", "duplicate ID 'a'"}) {
     CAPTURE(part);
     CHECK(text.find(part) != std::string::npos);
   }

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/scaling_facts.h"
+
+namespace cluster {
+
+rules::Scaling scaling_in(const Snapshot& now) {
+  rules::Scaling scaling;
+  for (const auto& [node, sample] : now.nodes) {
+    if (has_jetstream(sample)) scaling.running.insert(sample.varz->version);
+  }
+  return scaling;
+}
+
+rules::Scaling scaling_of(const RaftGroupView& group,
+                          const plan::Plan& plan,
+                          const Snapshot& now,
+                          const Baseline& before) {
+  auto scaling = scaling_in(now);
+  scaling.later.insert(plan.release.version);
+  for (const auto& [node, baseline] : before)
+    scaling.later.insert(baseline.version);
+  for (const auto& replica : group.replicas)
+    scaling.stream.push_back(replica.stream);
+  scaling.consumer = group.replicas.front().consumer;
+  scaling.replicas = group.expected_replicas();
+  return scaling;
+}
+
+}  // namespace cluster

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/raft_groups.h"
+#include "cluster/sample.h"
+#include "plan/plan.h"
+#include "rules/scaling.h"
+
+// Builds the input of rules::find_scaling_obstacle() from monitoring data. No I/O.
+namespace cluster {
+
+// For any stream, with the versions that are running.
+rules::Scaling scaling_in(const Snapshot& now);
+
+// For one group during a run. `before` has the versions that a rollback would restore. The result
+// points into the snapshot.
+rules::Scaling scaling_of(const RaftGroupView& group,
+                          const plan::Plan& plan,
+                          const Snapshot& now,
+                          const Baseline& before = {});
+
+}  // namespace cluster
