@@ -1,7 +1,7 @@
 # The cluster before the upgrade.
 # Three nats-server processes with users and permissions.
 #
-#   export NATS_SERVERS=/opt/nats      # contains VERSION/nats-server; Debian 12 packages 2.9.10, Debian 13 2.10.27
+#   export NATS_SERVERS=/opt/nats      # contains VERSION/nats-server
 #   natsctl up examples/three-nodes-real/before.yaml
 #   natsctl upgrade examples/three-nodes-real/plan.yaml
 #   natsctl down examples/three-nodes-real/plan.yaml
@@ -10,7 +10,7 @@ kind: ClusterPlan
 cluster: shop
 
 release:
-  version: 2.9.10
+  version: 2.14.11
   binary: ${NATS_SERVERS}/{release.version}/nats-server
 
 defaults:

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/feature_flags.h"
 
-#include "base/first_few.h"
 #include "checks/running_node.h"
 #include "checks/version_checks.h"
 #include "config/ack_subjects.h"
@@ -21,12 +20,12 @@ const findings::Kind kAckSubjectsChange(
      .explanation =
          "With the feature flag js_ack_fc_v2, the subjects of acks and of flow control have the "
          "JetStream domain and a hash of the account before the stream's name. A permission, "
-         "import "
-         "or export for $JS.ACK.ORDERS.> then needs a second entry for $JS.ACK.*.*.ORDERS.>. Add "
+         "import or export for $JS.ACK.ORDERS.> then needs a second entry for "
+         "$JS.ACK.*.*.ORDERS.>. Add "
          "that first, with `natsctl reload`. To keep the present subjects, set the flag in "
          "feature_flags.\n\nnatsctl compares the flags of each member with its next config, and "
-         "with "
-         "the defaults that the target's test servers report. It cannot see permissions in JWTs.",
+         "with the defaults that the target's test servers report. It cannot see permissions in "
+         "JWTs.",
      .source = "nats-server server/feature_flags.go; seen with 2.15.4"});
 
 namespace {
@@ -71,23 +70,25 @@ FeatureFlags find_changed_flags(const FeatureFlags& running,
 
 findings::Findings check_changed_flags(const FeatureFlags& changed,
                                        const config::ServerConfig& next) {
-  constexpr std::size_t kMaxNamed = 5;
   const auto flag = changed.find(config::kAckSubjectsFlag);
   if (flag == changed.end() || !next.jetstream().enabled) return {};
   const bool is_on = flag->second;
-  const auto entries = config::find_outdated_ack_subjects(next, is_on);
-  if (entries.empty()) return {};
-  return {kAckSubjectsChange.at(
-      {},
-      fmt::format("With {} turned {}, ack subjects no longer match {}.",
-                  flag->first,
-                  is_on ? "on" : "off",
-                  base::first_few(entries, kMaxNamed)),
-      fmt::format(
-          "First add entries like $JS.ACK.{}STREAM.CONSUMER.>, or set feature_flags {{ {}: {} }}.",
-          is_on ? "*.*." : "",
-          flag->first,
-          !is_on))};
+  const auto remedy = fmt::format(
+      "First add entries like $JS.ACK.{}STREAM.CONSUMER.>, or set feature_flags {{ {}: {} }}.",
+      is_on ? "*.*." : "",
+      flag->first,
+      !is_on);
+  findings::Findings found;
+  for (const auto& entry : config::find_outdated_ack_subjects(next, is_on)) {
+    found.push_back(
+        kAckSubjectsChange.at({},
+                              fmt::format("With {} turned {}, ack subjects no longer match {}.",
+                                          flag->first,
+                                          is_on ? "on" : "off",
+                                          entry),
+                              remedy));
+  }
+  return found;
 }
 
 findings::Findings check_feature_flags(const Input& input) {

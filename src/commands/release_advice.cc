@@ -74,9 +74,9 @@ std::string describe_recommendation(const nats::Version& release) {
 // The catalog alone cannot show that a version is current (invariant I45).
 std::string describe_lack_of_upgrade(const rules::Advice& advice) {
   const auto& reviewed = rules::catalog().reviewed;
-  if (advice.newest && *advice.newest <= advice.running)
+  if (advice.newest == advice.running)
     return fmt::format("Not needed: the list of releases ends at {}.", advice.newest->text());
-  if (!advice.newest && advice.series != nullptr)
+  if (advice.newest < advice.running && advice.series != nullptr)
     return fmt::format(
         "Unknown. natsctl's catalog ({}) has no newer release, but there may be one.", reviewed);
   if (advice.series != nullptr && !has_unknown_series(advice))
@@ -87,6 +87,11 @@ std::string describe_lack_of_upgrade(const rules::Advice& advice) {
 
 std::string describe_list(const rules::Advice& advice) {
   if (!advice.newest) return "Not checked: " + advice.list_error + ".";
+  if (const auto wanted = advice.recommended.value_or(advice.running); *advice.newest < wanted)
+    return fmt::format(
+        "The list of releases lacks {}, and ends at {}. A mirror may be out of date.",
+        wanted.text(),
+        advice.newest->text());
   if (!has_unknown_series(advice) || *advice.newest <= advice.running) return {};
   return fmt::format("{} is out, but natsctl's catalog does not cover it.", advice.newest->text());
 }

@@ -357,6 +357,7 @@ Result<HttpResponse> request_unless_busy(const Url& url, const DownloadRequest& 
     auto response = TRY(request_unless_stalled(url, request));
     const auto delay = retry_delay(response);
     if (!delay || retries == kMaxRetries) return response;
+    if (request.timeout && *delay >= *request.timeout) return response;
     TRY(base::wait_until({url.host + " is busy; waiting to try again", *delay},
                          [] { return false; }));
   }

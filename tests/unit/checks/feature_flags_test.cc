@@ -28,6 +28,8 @@ TEST_SUITE("checks: feature flags") {
           .size();
     };
     CHECK(risks({{"js_ack_fc_v2", true}}, "$JS.ACK.ORDERS.>") == 1);
+    CHECK(risks({{"js_ack_fc_v2", true}},
+                "$JS.ACK.A.>' } }, { user: b, permissions: { publish: '$JS.ACK.B.>") == 2);
     CHECK(risks({{"js_ack_fc_v2", true}}, "$JS.ACK.>") == 0);
     CHECK(risks({{"js_api_reply_v2", true}}, "$JS.ACK.ORDERS.>") == 0);
   }

@@ -277,13 +277,20 @@ TEST_SUITE("release: release downloads") {
       response.status = 503;
       response.set_header("Retry-After", "3600");
     });
+    server.Get("/slow", [](const auto&, auto& response) {
+      response.status = 429;
+      response.set_header("Retry-After", "50");
+    });
     const auto origin = fmt::format("http://127.0.0.1:{}", server.bind_to_any_port("127.0.0.1"));
     const std::jthread thread([&] { server.listen_after_bind(); });
     support::eventually("the server runs", [&] { return server.is_running(); });
+    const auto late = net::download(
+        {.url = origin + "/slow", .max_bytes = 100, .timeout = std::chrono::seconds(30)});
     const auto file = net::download({.url = origin + "/a/b/old", .max_bytes = 100});
     const auto busy = net::download({.url = origin + "/busy", .max_bytes = 100});
     server.stop();
-    REQUIRE((file && busy));
+    REQUIRE((file && busy && late));
+    CHECK(late->status == 429);
     CHECK(file->body == "1");
     CHECK(requests == 2);
     CHECK(busy->status == 503);
