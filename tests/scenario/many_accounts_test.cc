@@ -8,7 +8,13 @@
 
 namespace {
 
-constexpr const char* kScalingVersions = "from=2.15.3 to=2.15.4";
+constexpr const char* kScalingVersions = "from=2.15.0 to=2.15.1";
+
+// By this catalog, those versions can scale safely, although they stop JetStream in lame duck mode.
+constexpr const char* kScalingCatalog = R"(
+write rules.yaml 'format: 1\nreviewed: 2099-01-01\nseries: [{ last: 2.15.1, support: current }]\nbehaviors: { scaling-can-lose-data: "<2.15" }\nadvisories: []\nmilestones: []\nreload_keys: []\nreload_bugs: []\nincompatibilities: []'
+export NATSCTL_CATALOG rules.yaml
+)";
 
 // A cluster in which each account T<n> has the R1 stream S<n>. A client that may not fail over
 // makes their outage long enough for scaling.
@@ -26,6 +32,7 @@ struct Tenants : simulation::Scenario {
                      accounts,
                      options,
                      streams));
+    if (options == kScalingVersions) play(kScalingCatalog);
   }
 
   auto count_scaled() {
