@@ -21,11 +21,10 @@ const findings::Kind kAckSubjectsChange(
          "With the feature flag js_ack_fc_v2, the subjects of acks and of flow control have the "
          "JetStream domain and a hash of the account before the stream's name. A permission, "
          "import or export for $JS.ACK.ORDERS.> then needs a second entry for "
-         "$JS.ACK.*.*.ORDERS.>. Add "
-         "that first, with `natsctl reload`. To keep the present subjects, set the flag in "
-         "feature_flags.\n\nnatsctl compares the flags of each member with its next config, and "
-         "with the defaults that the target's test servers report. It cannot see permissions in "
-         "JWTs.",
+         "$JS.ACK.*.*.ORDERS.>. Add that first, with `natsctl reload`. To keep the present "
+         "subjects, set the flag in feature_flags.\n\nnatsctl compares the flags of each member "
+         "with its next config, and with the defaults that the target's test servers report. It "
+         "cannot see permissions in JWTs.",
      .source = "nats-server server/feature_flags.go; seen with 2.15.4"});
 
 namespace {
