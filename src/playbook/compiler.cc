@@ -62,14 +62,12 @@ class StepListBuilder {
       }
     }
     if (final_step_) add(*std::move(final_step_));
+    assign_stages(steps_.list);
 
     for (const auto& node : node_order_.nodes) {
       auto& list = steps_.recovery[node];
       for (const auto& step : playbook_.recover) {
-        if (!is_enabled(step, node)) continue;
-        auto recovery_step = make_step(step, node);
-        recovery_step.id = kUndoPrefix + recovery_step.id;
-        list.push_back(std::move(recovery_step));
+        if (is_enabled(step, node)) list.push_back(as_undo(make_step(step, node)));
       }
     }
     return std::move(steps_);

@@ -4,6 +4,7 @@
 #include "playbook/operation_type.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -59,10 +60,41 @@ base::Result<std::vector<Step>> list_from_json(const base::Json& json) {
   std::vector<Step> steps;
   for (const auto& item : json.items())
     steps.push_back(TRY(step_from_json(item)));
+  assign_stages(steps);
   return steps;
 }
 
 }  // namespace
+
+Stage stage_of(const std::string& action, const std::string& node) {
+  using enum Effect;
+  const auto& type = action_type(action);
+  if (type.effect == adds_server || type.effect == adds_replicas) return Stage::provide;
+  if (type.effect == removes_server || type.effect == restores_replicas) return Stage::release;
+  if (node.empty()) return Stage::cluster;
+  if (type.effect == restarts_server) return Stage::restart;
+  if (type.effect == selects_release || type.effect == reloads_config) return Stage::activate;
+  return type.changes() && type.effect != stages_release ? Stage::prepare : Stage::check;
+}
+
+void assign_stages(std::vector<Step>& list) {
+  for (auto& step : list)
+    step.stage = stage_of(step.action, step.node);
+  const auto is_same_turn = [](const Step& one, const Step& next) { return one.node == next.node; };
+  for (const auto turn : list | std::views::chunk_by(is_same_turn)) {
+    const auto after_change = std::ranges::find_last_if(turn, [](const Step& step) {
+      return step.stage == Stage::activate || step.stage == Stage::restart;
+    });
+    for (auto& step : after_change | std::views::drop(1)) {
+      if (!step.is_provision()) step.stage = Stage::verify;
+    }
+  }
+}
+
+Step as_undo(Step step) {
+  step.id = kUndoPrefix + step.id;
+  return step;
+}
 
 std::string step_id(const std::string& node, const std::string& action) {
   return (node.empty() ? "cluster" : node) + "/" + action;

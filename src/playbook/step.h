@@ -29,6 +29,21 @@ struct Gate {
 
 inline constexpr const char* kUndoPrefix = "recover/";  // Step::id prefix for recovery steps
 
+// What a step is for. A member's turn is a sequence of its steps with no other step in between.
+enum class Stage {
+  cluster,   // concerns the cluster as a whole
+  provide,   // declares that the run needs a provision from here on (run/provisions/provisions.h)
+  release,   // declares that it no longer does
+  check,     // is part of a member's turn, and leaves its server as it is
+  prepare,   // runs a hook for the member or drains it, while its server keeps running
+  activate,  // selects the member's release or config
+  restart,
+  verify,  // follows the last activation or restart of the turn
+};
+
+// Returns the stage of a step on its own, which is never Stage::verify.
+Stage stage_of(const std::string& action, const std::string& node);
+
 struct Step {
   // The step's unique ID, such as "A/move-clients" or "cluster/preflight". Compiling the same plan,
   // playbook and cluster state always produces the same IDs.
@@ -37,6 +52,7 @@ struct Step {
   std::string node;    // "A"; empty: the whole cluster
   std::map<std::string, std::string> args = {};
   std::optional<Gate> gate = {};
+  Stage stage = stage_of(action, node);  // see assign_stages()
 
   const ActionType& type() const { return action_type(action); }
 
@@ -48,11 +64,32 @@ struct Step {
 
   bool is_of_member() const { return !node.empty() && !type().concerns_temp_node(); }
 
+  bool is_provision() const { return stage == Stage::provide || stage == Stage::release; }
+
+  // A server counts as changed once such a step has begun, and until it has been recovered.
+  bool changes_member() const { return stage >= Stage::prepare && stage <= Stage::restart; }
+
+  bool restarts_member() const { return stage == Stage::restart; }
+
+  bool reloads_config() const { return type().effect == Effect::reloads_config; }
+
+  // Returns whether the step makes a server run the new version or config.
+  bool applies_change() const { return restarts_member() || reloads_config(); }
+
+  bool is_read_only() const { return type().effect == Effect::none; }
+
   // Returns whether the step undoes an earlier change in the same run.
   bool is_undo() const { return id.starts_with(kUndoPrefix); }
 
   bool operator==(const Step&) const = default;
 };
+
+// Returns the step as part of a recovery, an abort or a rollback.
+Step as_undo(Step step);
+
+// Sets the stages, which follow from the actions and their order. A stored run gets them when it is
+// read.
+void assign_stages(std::vector<Step>& list);
 
 // A skipped node and the reason, such as "B already runs 2.10.29".
 struct Skipped {

@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "playbook/compiler.h"
 #include "playbook/operation_type.h"
+#include "playbook/turn.h"
 
 #include <algorithm>
 #include <chrono>
@@ -35,15 +36,12 @@ bool asks_after_next_node(const RunState& state) {
 }
 
 // Returns the most recently changed member if it needs approval, or an empty string otherwise.
-std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
+std::string node_to_approve(const RunState& state) {
   if (!asks_after_next_node(state)) return {};
   auto node =
       state.controls.approve == Approve::each_node ? state.controls.previous_node : std::string();
   for (const auto& step : state.steps.list) {
-    const auto& type = step.type();
-    if (state.done.contains(step.id) && plan.is_member(step.node) && type.changes() &&
-        type.effect != playbook::Effect::stages_release && !type.changes_replicas())
-      node = step.node;
+    if (state.done.contains(step.id) && step.changes_member()) node = step.node;
   }
   return state.approved.contains(node) ? std::string() : node;
 }
@@ -53,7 +51,7 @@ bool begins_member(const Execution& run, const Step& next) {
   const auto& state = run.state();
   const auto is_touched = [&](const std::string& id) {
     return state.phase_of(next.node) != NodePhase::pending && state.ever_touched.contains(id) &&
-           state.find(id)->type().changes();
+           state.find(id)->changes_member();
   };
   return run.context.plan.is_member(next.node) &&
          std::ranges::none_of(state.node_steps_through(next.id), is_touched);
@@ -172,14 +170,13 @@ Result<WaitResult> wait_while_held(Execution& run, const Step& next) {
 bool waits_before_first_step(const playbook::Steps& steps) {
   return playbook::members_of(steps).empty() &&
          (!playbook::operation_of(steps).is_rolling ||
-          playbook::has_effect(steps, playbook::Effect::reloads_config));
+          std::ranges::any_of(steps.list, &Step::reloads_config));
 }
 
 bool is_on_trial(const RunState& state, const Step& step) {
-  const bool has_restarted = std::ranges::any_of(state.steps.list, [&](const Step& one) {
-    return one.node == step.node && one.type().restarts_member() && state.done.contains(one.id);
-  });
-  if (!has_restarted || step.is_undo()) return false;
+  if (step.action != playbook::kAnalyzeCanary || step.stage != playbook::Stage::verify ||
+      !playbook::restarts(state.steps, step.node))
+    return false;
   for (const auto* later : state.remaining_steps()) {
     if (later->action == "soak" || (later->gate && later->gate->name == playbook::kCanaryGate))
       return true;
@@ -190,12 +187,10 @@ bool is_on_trial(const RunState& state, const Step& step) {
 
 std::optional<Step> find_trial_before(const Execution& run, const Step& next) {
   const auto& state = run.state();
-  const auto node = node_to_approve(state, run.context.plan);
+  const auto node = node_to_approve(state);
   if (node.empty() || !begins_member(run, next)) return std::nullopt;
   for (const auto& step : std::views::reverse(state.steps.list)) {
-    if (step.node == node && step.action == playbook::kAnalyzeCanary &&
-        state.done.contains(step.id) && is_on_trial(state, step))
-      return step;
+    if (step.node == node && state.done.contains(step.id) && is_on_trial(state, step)) return step;
   }
   return std::nullopt;
 }
@@ -213,7 +208,7 @@ Result<WaitResult> wait_for_approval_and_hold(Execution& run, const Step& next) 
   }
 
   if (!begins_member(run, next)) return WaitResult::at_once;
-  if (const auto done = node_to_approve(state, run.context.plan); !done.empty())
+  if (const auto done = node_to_approve(state); !done.empty())
     return wait_for_approval(run, done, next);
   return wait_while_held(run, next);
 }

@@ -16,8 +16,8 @@ enum class WaitResult {
 // before it retires a server.
 bool waits_before_first_step(const playbook::Steps& steps);
 
-// Returns whether the server of `step` has been restarted, and an approval or a soak will follow before
-// the next member is changed.
+// Returns whether `step` is the canary analysis of a restarted server, and an approval or a soak will
+// follow before the next member is changed.
 bool is_on_trial(const RunState& state, const playbook::Step& step);
 
 // If `next` has to wait for the approval of a member, returns the completed step that moves clients

@@ -34,17 +34,6 @@ std::string command_of_change(const RunState& state, const HistoryEntry::Texts& 
   return goes_back || change == playbook::ReleaseChange::downgrade ? "downgrade" : "upgrade";
 }
 
-// Scaling a server's streams does not change the server.
-bool has_touched_server(const RunState& state, const std::string& node) {
-  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
-    const bool concerns_node =
-        step.node == node || (step.action == playbook::kReloadConfig &&
-                              std::ranges::contains(playbook::nodes_of_step(step), node));
-    return concerns_node && state.ever_touched.contains(step.id) && step.type().changes() &&
-           !step.type().changes_replicas();
-  });
-}
-
 }  // namespace
 
 HistoryEntry change_of(const RunState& state, std::optional<Reason> result) {
@@ -66,10 +55,11 @@ HistoryEntry change_of(const RunState& state, std::optional<Reason> result) {
   if (!files.empty()) entry.config_backup = files.path.empty() ? files.restores : files.change;
   const auto* backup = state.find_action("keep-config");
   auto servers = backup == nullptr ? members : playbook::nodes_of_step(*backup);
+  const auto changed = state.footprint().changed;
   // Whoever finishes a rollback needs the servers that it has not reached.
   if (result && result != Reason::succeeded && entry.command != kRollbackCommand &&
       playbook::operation_of(state.steps).is_rolling)
-    std::erase_if(servers, [&](const auto& node) { return !has_touched_server(state, node); });
+    std::erase_if(servers, [&](const auto& node) { return !changed.contains(node); });
   add_missing(entry.servers, servers);
   add_missing(entry.runs, {state.run});
   add_missing(entry.digests, state.digests);
@@ -85,12 +75,7 @@ bool belongs_in_history(const RunState& state) {
       state.playbook == playbook::kEviction)
     return false;
   return (state.predecessor && state.predecessor->is_under_way()) ||
-         std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
-           if (!state.ever_touched.contains(step.id)) return false;
-           const auto& type = step.type();
-           return type.changes() && !type.changes_only_files() && !type.concerns_temp_node() &&
-                  !type.changes_replicas();
-         });
+         state.footprint().has_lasting_effect;
 }
 
 }  // namespace run

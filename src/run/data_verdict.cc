@@ -9,6 +9,7 @@
 #include "cluster/flow_tracker.h"
 #include "cluster/restart_risks.h"
 #include "playbook/playbook.h"
+#include "playbook/turn.h"
 #include "run/next_steps.h"
 #include "run/status.h"
 
@@ -134,9 +135,9 @@ bool has_verified_data(const RunState& state) {
   // A rollback compares the data after each server.
   return state.reason && is_rolled_back(*state.reason) &&
          std::ranges::any_of(playbook::members_of(state.steps), [&](const std::string& node) {
-           return std::ranges::any_of(verifying_steps(state, node), [&](const auto& step) {
-             return step.gate && state.done.contains(step.id);
-           });
+           return std::ranges::any_of(
+               playbook::turn_of(state.steps, node).after_rollback,
+               [&](const auto& step) { return step.gate && state.done.contains(step.id); });
          });
 }
 

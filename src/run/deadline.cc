@@ -49,7 +49,7 @@ base::Result<void> clean_up_for_deadline(Execution& run) {
     const bool is_allowed = step.type().removes_temp_node()
                                 ? !plan::is_watched_through_temp_node(run.context.plan)
                                 : may_restore_replicas(run.state());
-    if (!is_cleanup(step) || !is_allowed) continue;
+    if (step.stage != playbook::Stage::release || !is_allowed) continue;
     // A second signal or a network outage ends the cleanup.
     const auto done = run.try_to_execute(step);
     if (!done) return done.error().code == base::ErrorCode::canceled ? base::Result<void>() : done;

@@ -21,6 +21,7 @@
 #include "run/status.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -157,18 +158,14 @@ void add_measurements(Ending& ending, Execution& run, const Outcome& outcome) {
 std::vector<std::string> collect_follow_ups(const Execution& run) {
   const auto now = run.context.poller.cached();
   std::vector<const plan::Node*> nodes;
-  const auto is_restarted = [&](const std::string& node) {
-    return (run.state().predecessor && run.state().predecessor->server_ids.contains(node)) ||
-           std::ranges::any_of(run.state().steps.list, [&](const auto& step) {
-             return step.node == node && step.type().restarts_member() &&
-                    run.state().ever_touched.contains(step.id);
-           });
-  };
+  auto restarted = run.state().footprint().restarted;
+  if (const auto& earlier = run.state().predecessor)
+    restarted.insert_range(std::views::keys(earlier->server_ids));
   for (const auto& node : run.context.plan.nodes) {
     const auto* sample = now.find(node.name);
     // Skip unresponsive servers: their hosts may be down, which would delay the end of the run.
     if (sample != nullptr && !sample->varz) continue;
-    if (is_restarted(node.name)) nodes.push_back(&node);
+    if (restarted.contains(node.name)) nodes.push_back(&node);
   }
   return platform::collect_sentences(nodes, [&](const plan::Node& node) {
     return run.context.executors.at(node.name)->manual_follow_ups();

@@ -20,6 +20,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "playbook/replacement.h"
+#include "playbook/turn.h"
 #include "run/consumer_recovery.h"
 #include "run/deadline.h"
 #include "run/next_steps.h"
@@ -188,12 +189,11 @@ Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome
 // If the lease cannot be written on one host, for example because its disk is full, the run must
 // not start a new change. It must still be able to complete or undo a change.
 Result<void> Execution::guard_effect(const Step& step) {
-  if (step.type().effect == playbook::Effect::none || !leases.is_held()) {
+  if (step.is_read_only() || !leases.is_held()) {
     const auto conflict = leases.conflict();
     return conflict ? Error(ErrorCode::refused, conflict->text) : Result<void>();
   }
-  if (step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config)
-    net::login_backoff().reset();
+  if (step.applies_change()) net::login_backoff().reset();
   auto held = hold_lease();
   const bool must_continue = step.is_undo() || state().phase_of(step.node) >= NodePhase::restarting;
   return !held && held.error().code == ErrorCode::io && must_continue ? Result<void>() : held;
@@ -202,10 +202,9 @@ Result<void> Execution::guard_effect(const Step& step) {
 // A restart that may have begun is completed, so that no server is left down (I7).
 StepResult Execution::check_no_crash(const Step& step) {
   TRY(exits.update(context.poller.cached()));
-  const auto effect = step.type().effect;
   const bool completes_restart =
       state().phase_of(step.node) >= NodePhase::restarting &&
-      (effect == playbook::Effect::selects_release || effect == playbook::Effect::restarts_server);
+      (step.restarts_member() || step.type().effect == playbook::Effect::selects_release);
   return step.is_undo() || completes_restart ? StepResult() : exits.check_no_crash();
 }
 
@@ -238,8 +237,7 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
 // become a leader and force another election.
 bool Execution::may_move_leaders(const Step& step) const {
   const auto phase = state().phase_of(state().node_in_progress());
-  return step.type().effect == playbook::Effect::none &&
-         (phase == NodePhase::pending || is_changed(phase));
+  return step.is_read_only() && (phase == NodePhase::pending || is_changed(phase));
 }
 
 actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
@@ -277,10 +275,7 @@ void Execution::observe_canary(const Step& step) {
 
   context.canary = is_needed ? &canary_ : nullptr;
   // Any planned restart needs the API advisories, which tell deleted data from lost data.
-  const auto is_restart = [&](const Step& other) {
-    return other.node == step.node && other.type().restarts_member();
-  };
-  const bool is_planned_restart = std::ranges::any_of(run.steps.list, is_restart) &&
+  const bool is_planned_restart = playbook::restarts(run.steps, step.node) &&
                                   run.phase_of(step.node) != NodePhase::recovering &&
                                   !playbook::operation_of(run.steps).restarts_faulty_server;
   // They also show the requests that fail because a stream is scaled.
@@ -299,7 +294,7 @@ void Execution::observe_canary(const Step& step) {
 
 // A step without a gate only installs the config for a restart, which follows a gate.
 Result<void> Execution::learn_traffic_before(const Step& step, const std::stop_token& stop) {
-  if (step.type().effect != playbook::Effect::reloads_config || step.is_undo() || !step.gate ||
+  if (!step.reloads_config() || step.is_undo() || !step.gate ||
       std::ranges::count(state().remaining_steps(), playbook::kAnalyzeCanary, &Step::action) == 0 ||
       std::exchange(has_learned_traffic_, true))
     return {};
@@ -386,8 +381,7 @@ void Execution::watch(const Step& step) {
       std::ranges::none_of(now.nodes, [](const auto& at) { return at.second.varz.has_value(); });
   // A command or a reload that has begun is not interrupted.
   const bool has_crash = std::this_thread::get_id() == thread_ && !check_no_crash(step) &&
-                         !step.type().is_opaque() &&
-                         step.type().effect != playbook::Effect::reloads_config;
+                         !step.type().is_opaque() && !step.reloads_config();
   if (has_crash || leases.conflict() || (are_all_silent && !find_outage().empty()) ||
       find_lost_temp_node(step) != nullptr ||
       (step.gate && watches_resets_ && has_reset_groups(step)) ||
@@ -486,10 +480,9 @@ StepResult Execution::execute(const Step& step, const std::stop_token& stop) {
       TRY(wait_for_consumers(step, token));
     TRY(learn_traffic_before(step, token));
 
-    if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
-      return steps.execute(step, token);
+    if (step.is_read_only() || step.type().changes_only_files()) return steps.execute(step, token);
     context.flows->begin_step(step.id);
-    if (step.type().restarts_member()) {
+    if (step.restarts_member()) {
       has_restarted_ = true;
       resumed_copies_.clear();
     }

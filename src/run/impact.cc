@@ -80,7 +80,7 @@ std::string stall_advice(const RunState& state, const Stop& evidence) {
     return "Resuming the run will fix this.";
 
   const auto* step = state.find(stall.step);
-  if (step != nullptr && step->type().restarts_member() && !keeps_release(state.steps))
+  if (step != nullptr && step->restarts_member() && !keeps_release(state.steps))
     return fmt::format("The stall began when {} was upgraded to {}. {}",
                        step->node,
                        state.release,

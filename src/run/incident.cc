@@ -105,7 +105,7 @@ bool is_any_catching_up(const plan::Plan& plan, const cluster::Snapshot& now) {
 // servers at once has no peers among them.
 bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faults) {
   auto own = playbook::nodes_of_step(step);
-  if (step.type().effect != playbook::Effect::reloads_config) own = {step.node};
+  if (!step.reloads_config()) own = {step.node};
   return std::ranges::any_of(faults, [&](const cluster::Diagnosis& fault) {
     return fault.is_unavailable() && !std::ranges::contains(own, fault.node) &&
            !state.crashed.contains(fault.node);
@@ -128,7 +128,7 @@ StepState find_step_state(const RunState& state, const Step& step, const Failure
     return StepState::all_or_nothing;
 
   const bool is_pending = failure.progress == Progress::pending;
-  const bool reloads = type.effect == playbook::Effect::reloads_config;
+  const bool reloads = step.reloads_config();
   // A failed best-effort step has no impact (I29), and a reload in progress may yet succeed (I34).
   const bool has_undone_itself = type.is_best_effort() && failure.needs_acceptance() &&
                                  failure.evidence != Evidence::crashed && has_changes;
@@ -143,7 +143,7 @@ Evidence weigh_evidence(const RunState& state, const Step& step, const Failure& 
   switch (failure.evidence) {
     case Evidence::exited:
     case Evidence::change_rejected:
-      return applies_change(step) && (step.node.empty() || failure.server == step.node)
+      return step.applies_change() && (step.node.empty() || failure.server == step.node)
                  ? failure.evidence
                  : Evidence::none;
     case Evidence::crashed:

@@ -100,7 +100,7 @@ Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision
     return revert_by_restart(run_, step.node, cause);
   } else if (step.is_of_member()) {
     return settle(step.node, intent_of(decision.response), cause);
-  } else if (type.effect == playbook::Effect::reloads_config) {
+  } else if (step.reloads_config()) {
     return recover_together(run_, step, cause);
   } else if (run_.state().undo == std::vector{type.undo} && !step.node.empty()) {
     TRY(undo_effects());  // remove the new server, which failed to join
@@ -123,7 +123,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& de
   }
   // A config that had to be reverted cannot be resumed.
   if (response == Response::revert && playbook::operation_of(state.steps).ends_on_failure &&
-      (applies_change(step) || needs_restart_to_undo(step, failure)) &&
+      (step.applies_change() || needs_restart_to_undo(step, failure)) &&
       state.node_in_progress().empty()) {
     TRY(undo_effects());
     return Outcome::finished(Reason::step_failed, cause).after(failure);
@@ -339,9 +339,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
   // Rebalancing is best effort, and may need the temporary node's access to the system account.
   if (const auto* found = state.find_action("rebalance-clients");
       found != nullptr && state.has_recovered_node) {
-    auto rebalance = *found;
-    rebalance.id = playbook::kUndoPrefix + found->id;
-    TRY(run_.try_to_execute(rebalance));
+    TRY(run_.try_to_execute(as_undo(*found)));
   }
 
   TRY(undo_effects());

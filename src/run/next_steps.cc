@@ -2,30 +2,13 @@
 #include "run/next_steps.h"
 
 #include "playbook/playbook.h"
+#include "playbook/turn.h"
 
 #include <algorithm>
 
 namespace run {
 
-namespace {
-
-using playbook::Effect;
 using playbook::Step;
-
-Step as_undo(Step step) {
-  step.id = playbook::kUndoPrefix + step.id;
-  return step;
-}
-
-bool replaces_release_or_server(const Step& step) {
-  return step.type().effect == Effect::selects_release || step.type().restarts_member();
-}
-
-bool compares_data(const Step& step) {
-  return step.gate && std::ranges::contains(step.gate->conditions, "no-stream-data-lost");
-}
-
-}  // namespace
 
 Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
   using enum actions::ServerState;
@@ -60,38 +43,17 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
 }
 
 std::vector<Step> steps_of(Move move, const RunState& state, const std::string& node) {
-  std::vector<Step> steps;
-  bool is_preparation = true;
-  for (const auto& step : state.steps.list) {
-    if (step.node != node) continue;
-    is_preparation = is_preparation && !replaces_release_or_server(step);
-    const auto effect = step.type().effect;
-    if (move == Move::complete && replaces_release_or_server(step)) steps.push_back(step);
-    if (!is_preparation) continue;
-    if (move == Move::skip_ahead && !state.done.contains(step.id)) steps.push_back(step);
-    if (move == Move::roll_back && effect != Effect::runs_command &&
-        effect != Effect::stages_release)
-      steps.push_back(as_undo(step));
+  auto turn = playbook::turn_of(state.steps, node);
+  if (move == Move::complete) return turn.replacement;
+  if (move == Move::skip_ahead) {
+    std::erase_if(turn.preparation, [&](const Step& step) { return state.done.contains(step.id); });
+    return turn.preparation;
   }
 
-  const bool returns = move == Move::deactivate || move == Move::recover || move == Move::roll_back;
-  if (!returns || !state.steps.recovery.contains(node)) return steps;
+  auto steps = move == Move::roll_back ? turn.before_rollback : std::vector<Step>();
+  if (move == Move::none || !state.steps.recovery.contains(node)) return steps;
   for (const auto& step : state.steps.recovery.at(node)) {
-    if (move != Move::deactivate || !step.type().restarts_member()) steps.push_back(step);
-  }
-  return steps;
-}
-
-std::vector<Step> verifying_steps(const RunState& state, const std::string& node) {
-  std::vector<Step> steps;
-  bool has_restarted = false;
-  for (const auto& step : state.steps.list) {
-    if (step.node != node) continue;
-    const auto effect = step.type().effect;
-    if (has_restarted && (effect == Effect::moves_leaders || effect == Effect::restores_replicas ||
-                          (effect == Effect::none && compares_data(step))))
-      steps.push_back(as_undo(step));
-    has_restarted = has_restarted || step.type().restarts_member();
+    if (move != Move::deactivate || !step.restarts_member()) steps.push_back(step);
   }
   return steps;
 }
@@ -105,10 +67,10 @@ std::vector<Step> undo_steps(const RunState& state) {
     if (std::erase(open, action) == 0) continue;
     const auto node = step.type().changes_replicas() ? std::string() : step.node;
     steps.insert(steps.begin(),
-                 as_undo({.id = playbook::step_id(node, action),
-                          .action = action,
-                          .node = node,
-                          .args = step.args}));
+                 playbook::as_undo({.id = playbook::step_id(node, action),
+                                    .action = action,
+                                    .node = node,
+                                    .args = step.args}));
   }
   return steps;
 }
@@ -147,13 +109,9 @@ void sort_for_rollback(std::vector<std::string>& nodes,
 }
 
 bool changed_the_cluster(const RunState& state) {
-  return state.predecessor || !state.undo.empty() ||
-         std::ranges::any_of(state.steps.list, [&](const Step& step) {
-           if (!step.node.empty()) return state.phase_of(step.node) != NodePhase::pending;
-           return (step.type().effect == Effect::runs_command ||
-                   step.type().effect == Effect::reloads_config) &&
-                  state.ever_touched.contains(step.id);
-         });
+  const auto has_begun = [](const auto& node) { return node.second != NodePhase::pending; };
+  return state.predecessor || !state.undo.empty() || std::ranges::any_of(state.nodes, has_begun) ||
+         state.footprint().has_changed_all;
 }
 
 }  // namespace run

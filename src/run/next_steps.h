@@ -50,10 +50,6 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent);
 // returns the steps to skip instead.
 std::vector<playbook::Step> steps_of(Move move, const RunState& state, const std::string& node);
 
-// Returns the steps that a rollback runs to verify stream data after restarting the node, including
-// the best-effort steps that the verification depends on.
-std::vector<playbook::Step> verifying_steps(const RunState& state, const std::string& node);
-
 // Returns the steps that undo cluster-wide changes, most recent first. The steps have no health
 // gates, because they must work even if the cluster is unhealthy.
 std::vector<playbook::Step> undo_steps(const RunState& state);

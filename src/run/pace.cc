@@ -49,6 +49,10 @@ std::multimap<std::string, MeasuredStep> measure_steps(const std::vector<Event>&
   return measured;
 }
 
+bool is_cleanup(const playbook::Step& step) {
+  return step.stage == playbook::Stage::release && !step.is_of_member();
+}
+
 }  // namespace
 
 StepDurations expected_durations(const std::vector<Event>& events) {
@@ -67,11 +71,6 @@ StepDurations expected_durations(const std::vector<Event>& events) {
   return expected;
 }
 
-bool is_cleanup(const playbook::Step& step) {
-  return !step.is_of_member() && (step.type().removes_temp_node() ||
-                                  step.type().effect == playbook::Effect::restores_replicas);
-}
-
 std::vector<TurnEstimate> estimate_turns(const std::vector<const playbook::Step*>& remaining,
                                          const StepDurations& durations) {
   nanoseconds elapsed{};
@@ -81,11 +80,9 @@ std::vector<TurnEstimate> estimate_turns(const std::vector<const playbook::Step*
   std::vector<TurnEstimate> turns;
   for (const auto* step : remaining) {
     if (!is_cleanup(*step)) elapsed += duration_of(durations, step->id);
-    const auto& type = step->type();
     if (!turns.empty() && turns.back().node == step->node) {
       turns.back().duration = elapsed;
-    } else if (step->is_of_member() &&
-               (type.restarts_member() || type.effect == playbook::Effect::reloads_config)) {
+    } else if (step->is_of_member() && step->applies_change()) {
       turns.push_back({step->node, elapsed});
     }
   }

@@ -28,7 +28,4 @@ struct TurnEstimate {
 std::vector<TurnEstimate> estimate_turns(const std::vector<const playbook::Step*>& remaining,
                                          const StepDurations& durations);
 
-// Returns whether the step removes something that the run has added only for its own duration.
-bool is_cleanup(const playbook::Step& step);
-
 }  // namespace run

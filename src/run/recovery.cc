@@ -4,6 +4,7 @@
 #include "config/config_files.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
+#include "playbook/turn.h"
 #include "run/incident.h"
 #include "run/rollback_checks.h"
 
@@ -88,10 +89,7 @@ class NodeRecovery {
                     node_,
                     run_.state().release);
     for (const auto& step : steps(Move::skip_ahead)) {
-      TRY(run_.recorder.record({.step = step.id,
-                                .node = node_,
-                                .text = playbook::to_line(step),
-                                .data = StepStarted{step.type().changes()}}));
+      TRY(run_.steps.record_start(step));
       TRY(run_.recorder.record(
           {.step = step.id, .node = node_, .text = text, .data = StepFinished{}}));
     }
@@ -169,7 +167,7 @@ class NodeRecovery {
 
   // The node stays in its phase after a failure, so that the comparison is repeated.
   Result<EarlyOutcome> compare_data() {
-    for (const auto& step : verifying_steps(run_.state(), node_)) {
+    for (const auto& step : playbook::turn_of(run_.state().steps, node_).after_rollback) {
       const auto done = execute(step);
       if (done) continue;
       if (done.failure().is_canceled()) return done.failure().error;
@@ -193,7 +191,7 @@ class NodeRecovery {
       return EarlyOutcome(Outcome::paused(Reason::no_progress, cause_ + "\n" + error.what));
 
     for (auto step : steps(Move::recover)) {
-      if (!seen || seen->server != ServerState::down || !step.type().restarts_member()) continue;
+      if (!seen || seen->server != ServerState::down || !step.restarts_member()) continue;
       step.gate.reset();
       if (execute(step)) error.what += "; the server was started with the installed version";
     }

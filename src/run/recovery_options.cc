@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "cluster/restart_risks.h"
 #include "findings/acceptances.h"
-#include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "playbook/repair.h"
@@ -117,31 +116,14 @@ std::string abort_label(const RunState& state) {
                                                                         : "To abort the run";
 }
 
-bool has_started_action(const RunState& state, bool (*is_selected)(const playbook::ActionType&)) {
-  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
-    return is_selected(step.type()) && state.ever_touched.contains(step.id);
-  });
-}
-
-std::string describe_unchanged_servers(const RunState& state) {
-  const auto stages = [](const playbook::ActionType& type) {
-    return type.effect == playbook::Effect::stages_release;
-  };
-  if (!has_started_action(state, stages)) return "No server was restarted.";
-  return "No server was restarted. The staged files remain on the hosts, unused.";
-}
-
-std::string describe_moves(const RunState& state) {
-  const auto moves_clients = [](const playbook::ActionType& type) {
-    return (type.needs_leases() && !type.changes()) ||
-           type.effect == playbook::Effect::drains_server;
-  };
-  const auto moves_leaders = [](const playbook::ActionType& type) {
-    return !type.needs_leases() && type.effect != playbook::Effect::backs_up_streams;
-  };
-  std::string text;
-  if (has_started_action(state, moves_clients)) text += " Clients may have moved to other servers.";
-  if (has_started_action(state, moves_leaders)) text += " JetStream leaders may have moved.";
+std::string describe_unchanged_servers(const playbook::Footprint& footprint) {
+  if (!footprint.maintained.empty())
+    return "Host maintenance started only on " + footprint.maintained +
+           ". No other server was touched.";
+  std::string text = "No server was restarted.";
+  if (footprint.has_staged_files) text += " The staged files remain on the hosts, unused.";
+  if (footprint.has_moved_clients) text += " Clients may have moved to other servers.";
+  if (footprint.has_moved_leaders) text += " JetStream leaders may have moved.";
   return text;
 }
 
@@ -260,16 +242,8 @@ std::string describe_servers(const RunState& state) {
   if (auto progress = playbook::describe_progress(state.steps, state.done, state.undo))
     return *std::move(progress);
 
-  const auto changes_member = [](const playbook::ActionType& type) {
-    return !type.concerns_temp_node() &&
-           (type.stops_server() || type.effect == playbook::Effect::reloads_config);
-  };
-  if (const auto* command = state.find_action(playbook::kMaintainHost);
-      command != nullptr && state.ever_touched.contains(command->id) &&
-      !has_started_action(state, changes_member))
-    return "Host maintenance started only on " + command->node + ". No other server was touched.";
-  if (!has_started_action(state, changes_member))
-    return describe_unchanged_servers(state) + describe_moves(state);
+  if (const auto footprint = state.footprint(); !footprint.has_applied_change)
+    return describe_unchanged_servers(footprint);
 
   std::map<std::string, std::vector<std::string>> nodes_by_state;
   for (const auto& node : playbook::members_of(state.steps))

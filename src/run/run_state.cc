@@ -22,13 +22,12 @@ constexpr const char* kRestoreReplicas = "restore-replicas";
 
 using playbook::Step;
 
-// Returns the phase that a member has reached when this step begins.
-NodePhase phase_during(const playbook::ActionType& type) {
-  using enum playbook::Effect;
-  if (!type.changes() || type.effect == stages_release || type.changes_replicas())
-    return NodePhase::pending;
-  if (type.effect == selects_release || type.effect == reloads_config) return NodePhase::activated;
-  return type.restarts_member() ? NodePhase::restarting : NodePhase::preparing;
+// Returns the phase that a member has reached when a step of this stage begins.
+NodePhase phase_at(playbook::Stage stage) {
+  using enum playbook::Stage;
+  if (stage == prepare) return NodePhase::preparing;
+  if (stage == activate) return NodePhase::activated;
+  return stage == restart ? NodePhase::restarting : NodePhase::pending;
 }
 
 // Each natsctl process measures only its own part of the run.
@@ -164,9 +163,9 @@ struct Transition {
     if (step == nullptr) return;
     if (step->action == playbook::kAnalyzeCanary) state.inconclusive.clear();
     const auto& type = step->type();
-    if (type.effect != playbook::Effect::none) state.ever_touched.insert(event.step);
+    if (!step->is_read_only()) state.ever_touched.insert(event.step);
     if (step->is_of_member()) {
-      state.nodes[step->node] = std::max(state.phase_of(step->node), phase_during(type));
+      state.nodes[step->node] = std::max(state.phase_of(step->node), phase_at(step->stage));
     } else if (!type.undo.empty() && !std::ranges::contains(state.undo, type.undo)) {
       state.undo.push_back(type.undo);
     }
@@ -331,7 +330,7 @@ struct Transition {
   void advance_node_phase(const std::string& node) const {
     const bool has_changes_left = std::ranges::any_of(state.steps.list, [&](const Step& step) {
       return step.node == node && !state.done.contains(step.id) &&
-             phase_during(step.type()) >= NodePhase::activated;
+             phase_at(step.stage) >= NodePhase::activated;
     });
     if (has_changes_left || state.phase_of(node) == NodePhase::pending) return;
     state.nodes[node] = state.has_steps_left(node) ? NodePhase::verifying : NodePhase::done;

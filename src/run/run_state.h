@@ -4,6 +4,7 @@
 #include "actions/jetstream/scaled_group.h"
 #include "cluster/sample.h"
 #include "findings/acceptances.h"
+#include "playbook/footprint.h"
 #include "playbook/step.h"
 #include "run/event.h"
 #include "run/exit_code.h"
@@ -120,6 +121,9 @@ struct RunState {
   const playbook::Step* find(const std::string& step) const;
   const playbook::Step* find_action(const std::string& action) const;  // first match
   std::vector<const playbook::Step*> remaining_steps() const;          // in order
+
+  playbook::Footprint footprint() const { return footprint_of(steps, ever_touched); }
+
   // Returns the IDs of `step` and of the steps immediately before it that act on the same node.
   std::vector<std::string> node_steps_through(const std::string& step) const;
   // Returns the node whose changes have started but not completed, or an empty string. The run

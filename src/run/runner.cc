@@ -167,7 +167,7 @@ Result<bool> Runner::update_node_order(const Step& next, const cluster::Snapshot
       started.insert(step.node);
   }
   // Also reorder just before a restart, so that its gate can serve as the next node's first gate.
-  if (started.contains(next.node) && !next.type().restarts_member()) return false;
+  if (started.contains(next.node) && !next.restarts_member()) return false;
   const auto view = cluster::observe(run_.context.plan, now);
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
@@ -200,16 +200,14 @@ StepResult Runner::execute(const Step& step) {
     cached_facts.emplace();
   }
 
-  const bool changes_member =
-      step.type().changes() && step.is_of_member() && !step.type().changes_replicas();
   const auto phase = state().phase_of(step.node);
-  if (changes_member && phase == NodePhase::pending) {
+  if (step.changes_member() && phase == NodePhase::pending) {
     TRY(run_.run_with_retries(
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
     // The wait for the other servers may have used up the window.
     if (auto lack = describe_lack_of_time(run_); !lack.empty())
       return Error(ErrorCode::canceled, std::move(lack));
-  } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
+  } else if (step.restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
     TRY(check_config(step.node));  // a command may have edited the config (I5)
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
@@ -218,7 +216,7 @@ StepResult Runner::execute(const Step& step) {
   TRY(base::check_canceled());
   // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
   // the first request.
-  const bool completes_node = changes_member || !state().node_in_progress().empty();
+  const bool completes_node = step.changes_member() || !state().node_in_progress().empty();
   return run_.execute(step, completes_node ? run_.options.immediate : run_.options.graceful);
 }
 
@@ -289,8 +287,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
 // Checks the node again before its change, because the preflight may have run days ago.
 Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
-  const auto& steps = state().steps.list;
-  if (!std::ranges::contains(steps, playbook::kPreflight, &Step::action)) return {};
+  if (state().find_action(playbook::kPreflight) == nullptr) return {};
   const auto found = checks::check_nodes(checks::CheckPhase::before_node,
                                          context.plan,
                                          state().steps,

@@ -20,6 +20,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/outage.h"
 #include "playbook/playbook.h"
+#include "playbook/turn.h"
 #include "run/approval.h"
 #include "run/impact.h"
 
@@ -102,9 +103,8 @@ std::string describe_stability_wait(const playbook::Step& step, const RunState& 
 }
 
 bool has_changed_member(const RunState& state) {
-  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
-    return step.is_of_member() && state.phase_of(step.node) > NodePhase::activated;
-  });
+  return std::ranges::any_of(state.nodes,
+                             [](const auto& node) { return node.second > NodePhase::activated; });
 }
 
 // Keeps a member from being changed to a target that has failed its test, or has crashed since as the
@@ -138,10 +138,6 @@ Result<bool> can_ignore_unready_peers(const RunnerContext& context, const std::s
 
 }  // namespace
 
-bool applies_change(const playbook::Step& step) {
-  return step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config;
-}
-
 Result<const actions::Action*> StepRunner::find_action(const playbook::Step& step) const {
   for (const auto& action : context_.actions) {
     if (action.name == step.action) return &action;
@@ -166,7 +162,7 @@ class StepRunner::ActionCall final : actions::RunServices {
     const auto& state = runner.recorder_.state();
     context.temp_node_expected = state.has_temp_node();
     context.has_node_failed = state.phase_of(step.node) == NodePhase::recovering;
-    context.is_on_trial = step.action == playbook::kAnalyzeCanary && is_on_trial(state, step);
+    context.is_on_trial = is_on_trial(state, step);
     context.add_note = [&runner](const std::string& note) {
       runner.attempt_.notes.push_back(note);
     };
@@ -257,7 +253,7 @@ void StepRunner::report_conditions(const playbook::Step& step,
 // Finds out whether the step has failed because the server that it started has exited. If so, adds
 // the exit status to `failure`. An eviction, a reboot or an operator's restart is no evidence.
 Result<void> StepRunner::check_started_server(const playbook::Step& step, Failure& failure) {
-  if (!step.type().restarts_member() || failure.server != step.node || !attempt_.started) return {};
+  if (!step.restarts_member() || failure.server != step.node || !attempt_.started) return {};
   if (const auto runs = context_.executors.at(step.node)->runs(*attempt_.started); !runs || *runs)
     return {};
   const auto exit =
@@ -288,7 +284,7 @@ StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& 
     TRY(recorder_.record(
         {.step = step.id, .node = step.node, .text = "already applied", .data = StepSkipped{}}));
   } else {
-    const bool scales_in_turn = step.type().changes_replicas() && step.is_of_member();
+    const bool scales_in_turn = step.is_provision() && step.is_of_member();
     if (step.type().effect == playbook::Effect::adds_replicas && scales_in_turn)
       TRY(wait_for_other_nodes(step, {}, stop));
     auto applied = action->apply(context);
@@ -365,8 +361,7 @@ StepResult StepRunner::wait_at_gate(const playbook::Step& step,
 
   const auto check = [&, started = context_.clock.now()]() -> StepResult {
     // A server that has been restarted gets its verdict even if another one has crashed.
-    if (auto no_crash = check_no_crash(step);
-        !no_crash && !(own_check && step.type().restarts_member()))
+    if (auto no_crash = check_no_crash(step); !no_crash && !(own_check && step.restarts_member()))
       return no_crash;
     if (std::ranges::contains(step.gate->conditions, "no-stream-data-lost"))
       cluster::check_stores(context_.plan, context_.poller, state.before);
@@ -398,7 +393,7 @@ StepResult StepRunner::wait_at_gate(const playbook::Step& step,
   if (failure.error.code == ErrorCode::timeout && lag.cannot_rejoin()) {
     failure = cannot_rejoin(lag);
   } else if (failure.error.code == ErrorCode::timeout && result.blames_change && own_check &&
-             applies_change(step)) {
+             step.applies_change()) {
     failure = {failure.error, Evidence::failed_health_check, step.node};
   }
   failure.has_waited = true;
@@ -556,18 +551,7 @@ StepResult StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   if (checks_quorum)
     gate.conditions.insert(
         gate.conditions.end(), gates::kQuorumConditions.begin(), gates::kQuorumConditions.end());
-
-  for (const auto& earlier : state.steps.list) {
-    if (earlier.node != step.node) continue;
-    if (earlier.action == step.action) break;
-    if (!earlier.gate || earlier.type().changes()) continue;
-    gate.name = earlier.gate->name;
-    gate.timeout = earlier.gate->timeout;
-    for (const auto& condition : earlier.gate->conditions) {
-      if (std::count(gate.conditions.begin(), gate.conditions.end(), condition) == 0)
-        gate.conditions.push_back(condition);
-    }
-  }
+  playbook::add_earlier_conditions(gate, state.steps, step);
 
   cluster::sample_stores(context_.plan, context_.poller, step.node);
   auto passed = wait_at_gate(check, stop);
@@ -600,8 +584,7 @@ StepResult StepRunner::apply_and_wait(const playbook::Step& step, const std::sto
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
   // Most servers have no stream to scale, which must not prolong their gates.
-  if (step.type().needs_leases() && !step.type().changes_only_files() &&
-      !(step.type().changes_replicas() && step.is_of_member()))
+  if (step.type().outdates_samples() && !(step.is_provision() && step.is_of_member()))
     last_change_ = context_.clock.now();
   if (!applied) platform::invalidate_cached_facts();
   if (applied) applied = wait_at_own_gate(step, stop);
@@ -627,6 +610,13 @@ StepResult StepRunner::wait_at_own_gate(const playbook::Step& step, const std::s
   return passed;
 }
 
+Result<void> StepRunner::record_start(const playbook::Step& step) {
+  return recorder_.record({.step = step.id,
+                           .node = step.node,
+                           .text = playbook::to_line(step),
+                           .data = StepStarted{step.type().changes()}});
+}
+
 StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
   TRY(find_action(step));
   base::log::info("{}: started", step.id);
@@ -634,14 +624,11 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
   last_progress_at_.reset();
   similar_progress_at_.clear();
 
-  TRY(recorder_.record({.step = step.id,
-                        .node = step.node,
-                        .text = playbook::to_line(step),
-                        .data = StepStarted{step.type().changes()}}));
+  TRY(record_start(step));
 
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto done = apply_and_wait(step, stop);
-  if (!done && done.failure().progress == Progress::start_failed && step.type().restarts_member() &&
+  if (!done && done.failure().progress == Progress::start_failed && step.restarts_member() &&
       !step.is_undo()) {
     report_progress(step, done.failure().error.what + "; retrying the start");
     const bool is_recorded = attempt_.started.has_value();
@@ -652,7 +639,7 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
   // If the step's commands were canceled, its result is unreliable. Report the cancellation
   // instead.
   if (const auto running = base::check_canceled(); !running) done = running;
-  TRY(exits_.end_step(done && step.type().restarts_member() ? attempt_.started : std::nullopt));
+  TRY(exits_.end_step(done && step.restarts_member() ? attempt_.started : std::nullopt));
   if (!done) {
     // Record the last poll: the error has only the main cause, and progress events are
     // rate-limited.

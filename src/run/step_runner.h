@@ -19,9 +19,6 @@ namespace run {
 using actions::Failure;
 using actions::StepResult;
 
-// Returns whether the step makes a server run the new version or config.
-bool applies_change(const playbook::Step& step);
-
 // Executes one step: journals the intent, checks whether the change is already applied, applies it,
 // waits at the health gate, and journals the result.
 //
@@ -48,6 +45,9 @@ class StepRunner {
   // Executes the step. On failure the step remains started but unfinished, and the caller decides
   // how to proceed. Canceled by `stop`. Also fails if the journal cannot be written.
   StepResult execute(const playbook::Step& step, const std::stop_token& stop);
+
+  // Journals the intent to execute the step.
+  base::Result<void> record_start(const playbook::Step& step);
 
   // Waits until the platform (such as Kubernetes) reports that the other servers are ready for
   // client traffic, so that the server targeted by `step` can be stopped safely.

@@ -26,11 +26,7 @@ class EventBuilder {
   }
 
   static playbook::Step step(std::string id, std::string action, std::string node) {
-    playbook::Step result;
-    result.id = std::move(id);
-    result.action = std::move(action);
-    result.node = std::move(node);
-    return result;
+    return {.id = std::move(id), .action = std::move(action), .node = std::move(node)};
   }
 
   static bool changes(const std::string& action) {

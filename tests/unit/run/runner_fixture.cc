@@ -13,10 +13,7 @@ constexpr const char* kNew = "2.0";
 playbook::Step step(const std::string& node,
                     const std::string& action,
                     const std::string& gate = {}) {
-  playbook::Step result;
-  result.id = (node.empty() ? "cluster" : node) + "/" + action;
-  result.action = action;
-  result.node = node;
+  playbook::Step result{.id = playbook::step_id(node, action), .action = action, .node = node};
   if (!gate.empty()) result.gate = playbook::Gate{.name = gate, .conditions = {gate}};
   return result;
 }

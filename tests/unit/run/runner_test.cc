@@ -239,6 +239,7 @@ TEST_CASE("a check that fails after all changes of a node leaves the node as it 
   playbook::Step check;
   check.id = "A/wait-2";
   check.action = "wait";
+  check.stage = playbook::Stage::verify;
   check.node = "A";
   check.gate = playbook::Gate{.name = "whole", .conditions = {"whole"}};
   auto& list = fixture.steps.list;
