@@ -62,6 +62,7 @@ struct Context {
   std::filesystem::path run_directory = {};  // contains the journal
   // The streams and consumers that this run has scaled and not yet restored.
   ScaledGroups scaled = {};
+  std::map<std::string, base::WallTime> restored_at = {};  // of those that it has restored
 
   const findings::Findings* found = nullptr;  // findings so far; nullptr outside of a run
 

@@ -23,6 +23,7 @@ enum class Evidence {
   clients_missing,      // applications have not reconnected
   inconclusive,         // applications fail or would fail, but not demonstrably due to the change
   regression,           // confirmed by canary analysis
+  target_rejected,      // the target has failed its test on servers that are no members
 };
 
 // How far the step's action got.
@@ -55,6 +56,7 @@ struct Failure {
   bool has_waited = false;  // a health gate has already waited for as long as there was progress
   gates::Lag lag = {};      // of the server that was restarted last, when that gate ended
   bool has_missing_interest = false;  // a server was found to be unaware of subscriptions
+  std::string provision = {};  // the ID of the step that failed to provide what this step needs
 };
 
 // Success or a Failure. Works with TRY, like base::Result<void>.

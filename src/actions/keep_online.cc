@@ -49,6 +49,12 @@ const findings::Kind kScalingReset(
 
 // Groups that remain in context.scaled are listed in the run summary.
 Result<void> try_restore_replicas(Context& context) {
+  // The rest of an upgrade with --only, or its rollback, could not add the replicas again.
+  if (!context.plan.only.empty() && !context.step.is_undo() &&
+      !cluster::find_obstacle_of_mix(context.poller.fetch()).empty()) {
+    context.add_note("kept until the last server is upgraded");
+    return {};
+  }
   const auto restore = [&] {
     return is_partial_restore(context)
                ? restore_groups(context, groups_to_restore(context), IfMoved::keep_scaled)
@@ -213,9 +219,20 @@ Result<Failures> scale_up(Context& context) {
   std::erase_if(context.scaled, [&](const auto& one) { return reset.contains(one.first); });
   auto failures = TRY(record_candidates(context, candidates));
   const auto keys = without_failed(context, recorded_groups_of_step(context, now), failures);
-  if (!keys.empty() && (!reset.empty() || follows_restore(context)))
-    TRY(wait_for_publishers(context));
+  const auto was_just_scaled_down = [&](const std::string& key) {
+    const auto at = context.restored_at.find(key);
+    return reset.contains(key) || (at != context.restored_at.end() &&
+                                   context.clock.wall() - at->second < kPublisherRetryTime);
+  };
+  if (std::ranges::any_of(keys, was_just_scaled_down)) TRY(wait_for_publishers(context));
   failures.merge(TRY(scale_recorded(context, keys, cluster::total_of(candidates))));
+
+  findings::Findings notes;
+  for (const auto& key : without_failed(context, keys, failures)) {
+    if (reset.contains(key))
+      notes.push_back(kScalingReset.at(cluster::path_of(key), "It was scaled to R3 again."));
+  }
+  context.run.record_findings(notes);
   return failures;
 }
 
@@ -232,37 +249,6 @@ Result<ActionStatus> has_nothing_to_scale(Context& context) {
   const bool has_work = !candidates_of_step(context, candidates).empty() ||
                         !recorded_groups_of_step(context, now).empty();
   return has_work ? ActionStatus::no : ActionStatus::yes;
-}
-
-// The versions that run now may rule out what was safe at the start. The gate before the stop then
-// names the risk.
-Result<Failures> scale_up_again(Context& context) {
-  const auto now = TRY(poll_all_streams(context));
-  const auto reset = find_reset_groups(context.scaled, now, context.step.node);
-  const auto candidates = find_candidates(context, now);
-  GroupKeys keys;
-  Failures obstacles;
-  for (const auto& [key, group, obstacle] : candidates) {
-    const bool is_reset = reset.contains(key) || reset.contains(group.stream_key());
-    if (!is_reset || !context.scaled.contains(key)) continue;
-    if (!obstacle.empty()) {
-      obstacles[key] = obstacle;
-      continue;
-    }
-    keys.insert(key);
-    context.scaled[key] = original_state_of(group);  // the replica may be on another server now
-  }
-  note_failures(context, kNotOnline, obstacles);
-  if (keys.empty()) return Failures();
-
-  TRY(context.run.record_scaled(context.scaled));
-  TRY(wait_for_publishers(context));
-  auto failures = TRY(scale_recorded(context, keys, cluster::total_of(candidates)));
-  findings::Findings notes;
-  for (const auto& key : without_failed(context, keys, failures))
-    notes.push_back(kScalingReset.at(cluster::path_of(key), "It was scaled to R3 again."));
-  context.run.record_findings(notes);
-  return failures;
 }
 
 // Scales failed groups back down without waiting for the new replicas, which may never become
@@ -307,7 +293,7 @@ Result<Failures> add_complete_replicas(Context& context) {
   return failures;
 }
 
-Result<void> try_to_scale(Context& context, Result<Failures> (*scale)(Context&)) {
+Result<void> try_add_replicas(Context& context) {
   const auto risk = [](const cluster::RaftGroupView& group,
                        const std::string& reason) -> std::optional<findings::Finding> {
     const auto* kind = cluster::restart_risk(group);
@@ -317,7 +303,7 @@ Result<void> try_to_scale(Context& context, Result<Failures> (*scale)(Context&))
   return run_best_effort(
       context,
       {.failure = kNotOnline,
-       .attempt = [&] { return scale(context); },
+       .attempt = [&] { return add_complete_replicas(context); },
        .undo = [&](const GroupKeys& keys) { return undo_scale_up(context, keys); },
        .risk = risk});
 }
@@ -385,14 +371,10 @@ GroupKeys find_reset_groups(const ScaledGroups& scaled,
   return keys;
 }
 
-Result<void> scale_reset_groups(Context& context) {
-  return try_to_scale(context, scale_up_again);
-}
-
 Action add_replicas() {
   return {.name = "add-replicas",
           .probe = has_nothing_to_scale,
-          .apply = [](Context& context) { return try_to_scale(context, add_complete_replicas); },
+          .apply = try_add_replicas,
           .manual_commands = commands_that_add_replicas};
 }
 

@@ -12,8 +12,4 @@ GroupKeys find_reset_groups(const ScaledGroups& scaled,
                             const cluster::Snapshot& now,
                             const std::string& node);
 
-// Scales those groups up again, if that is still safe. Call it before the step's server stops. Fails
-// like the add-replicas action.
-base::Result<void> scale_reset_groups(Context& context);
-
 }  // namespace actions

@@ -26,4 +26,11 @@ rules::Scaling scaling_of(const RaftGroupView& group,
   return scaling;
 }
 
+std::string find_obstacle_of_mix(const Snapshot& now, const rules::Versions& later) {
+  auto versions = scaling_in(now).running;
+  versions.insert_range(later);
+  if (versions.size() < 2) return {};
+  return rules::find_scaling_obstacle({.running = versions, .is_amid_rollout = true});
+}
+
 }  // namespace cluster

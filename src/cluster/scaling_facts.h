@@ -19,4 +19,8 @@ rules::Scaling scaling_of(const RaftGroupView& group,
                           const Snapshot& now,
                           const Baseline& before = {});
 
+// Returns why replica counts cannot be changed safely while the JetStream servers run a mix of their
+// current versions and `later`. Empty if they can, or if those are all the same.
+std::string find_obstacle_of_mix(const Snapshot& now, const rules::Versions& later = {});
+
 }  // namespace cluster

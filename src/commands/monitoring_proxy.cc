@@ -97,7 +97,11 @@ RunSummary MonitoringProxy::after(RunSummary run) {
   if (plan::is_watched_through_temp_node(session_.plan) && !run.events.empty()) {
     const bool belongs_to_another =
         run.reason == run::Reason::locked || run.reason == run::Reason::superseded;
-    if (!belongs_to_another) removes_node_ = run::fold(run.events).phase == run::Phase::finished;
+    const auto state = run::fold(run.events);
+    const bool is_at_rest = run.exit_code() == run::kPaused && state.phase == run::Phase::paused &&
+                            run.reason != run::Reason::connection_lost &&
+                            state.node_in_progress().empty();
+    if (!belongs_to_another) removes_node_ = state.phase == run::Phase::finished || is_at_rest;
   }
   return run;
 }

@@ -16,8 +16,8 @@ class MonitoringProxy {
   // Creates the object without starting the proxy. `session` must outlive this object.
   explicit MonitoringProxy(Session& session) : session_(session) {}
 
-  // Removes the temporary node if the run has finished, or if open() started the node and no run
-  // began. The node is kept while an unfinished run still needs it.
+  // Removes the temporary node if the run has finished or has paused between two servers, or if
+  // open() started the node and no run began.
   ~MonitoringProxy();
   MonitoringProxy(const MonitoringProxy&) = delete;
   MonitoringProxy& operator=(const MonitoringProxy&) = delete;
@@ -26,8 +26,7 @@ class MonitoringProxy {
   // first, unless `is_confirmed` is true. Returns 0 on success, or the exit code to fail with.
   int open(bool is_confirmed);
 
-  // Notes the outcome of a run, so that the destructor removes the temporary node only if the run
-  // has finished. Returns `run` unchanged, for chaining.
+  // Notes the outcome of a run, for the destructor. Returns `run` unchanged, for chaining.
   RunSummary after(RunSummary run);
 
  private:

@@ -85,6 +85,21 @@ struct ActionType {
            effect == Effect::moves_replicas || effect == Effect::retires_server;
   }
 
+  // Returns whether `undo` applies only while the action is incomplete.
+  bool is_final_once_done() const {
+    return effect == Effect::retires_server || effect == Effect::moves_replicas;
+  }
+
+  // Returns whether the action comes too late for stalled consumers: it reports them, or removes the
+  // access that is needed to clear them.
+  bool needs_settled_consumers() const { return name == "verify" || removes_temp_node(); }
+
+  // Returns whether a new run repeats the action anyway, so that its failure need not stop that run.
+  bool is_repeated_by_new_run() const {
+    return adds_temp_node() || effect == Effect::stages_release ||
+           (maintains_host && effect == Effect::runs_command);
+  }
+
   // Whether the step only changes files, with no effect on running servers or clients.
   bool changes_only_files() const {
     return effect == Effect::stages_release || effect == Effect::selects_release ||

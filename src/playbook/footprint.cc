@@ -18,7 +18,7 @@ Footprint footprint_of(const Steps& steps, const std::set<std::string>& begun) {
     if (step.action == kMaintainHost && trace.maintained.empty()) trace.maintained = step.node;
     trace.has_applied_change |= step.applies_change();
     trace.has_changed_all |=
-        step.stage == Stage::cluster && (type.effect == runs_command || step.reloads_config());
+        step.stage == Stage::cluster && (step.runs_command() || step.reloads_config());
     trace.has_lasting_effect |=
         type.changes() && !type.changes_only_files() && !step.is_provision();
     trace.has_staged_files |= type.effect == stages_release;

@@ -21,6 +21,8 @@ inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kAnalyzeCanary = "analyze-canary";
 inline constexpr const char* kWait = "wait";
+inline constexpr const char* kRemoveTempNode = "remove-temp-node";
+inline constexpr const char* kRestoreReplicas = "restore-replicas";
 
 // Values for a step's `when` key that restrict the step to JetStream clusters and to StatefulSet
 // Pods, respectively.

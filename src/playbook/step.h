@@ -64,7 +64,15 @@ struct Step {
 
   bool is_of_member() const { return !node.empty() && !type().concerns_temp_node(); }
 
-  bool is_provision() const { return stage == Stage::provide || stage == Stage::release; }
+  bool provides() const { return stage == Stage::provide; }
+
+  bool releases() const { return stage == Stage::release; }
+
+  bool is_provision() const { return provides() || releases(); }
+
+  // Names the provision that the step adds or removes, by the action that removes it. Empty for
+  // other steps.
+  std::string provision() const { return provides() ? type().undo : releases() ? action : ""; }
 
   // A server counts as changed once such a step has begun, and until it has been recovered.
   bool changes_member() const { return stage >= Stage::prepare && stage <= Stage::restart; }
@@ -75,6 +83,8 @@ struct Step {
 
   // Returns whether the step makes a server run the new version or config.
   bool applies_change() const { return restarts_member() || reloads_config(); }
+
+  bool runs_command() const { return type().effect == Effect::runs_command; }
 
   bool is_read_only() const { return type().effect == Effect::none; }
 

@@ -9,7 +9,7 @@ namespace {
 
 bool verifies_rollback(const Step& step) {
   const auto effect = step.type().effect;
-  return effect == Effect::moves_leaders || step.stage == Stage::release ||
+  return effect == Effect::moves_leaders || step.releases() ||
          (step.is_read_only() && step.gate &&
           std::ranges::contains(step.gate->conditions, "no-stream-data-lost"));
 }
@@ -27,7 +27,7 @@ Turn turn_of(const Steps& steps, const std::string& node) {
       has_restarted = has_restarted || step.restarts_member();
     } else if (turn.replacement.empty()) {
       turn.preparation.push_back(step);
-      if (effect != Effect::runs_command && effect != Effect::stages_release)
+      if (!step.runs_command() && effect != Effect::stages_release)
         turn.before_rollback.push_back(as_undo(step));
     } else if (has_restarted && verifies_rollback(step)) {
       turn.after_rollback.push_back(as_undo(step));

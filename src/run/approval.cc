@@ -68,10 +68,13 @@ std::string approval_question(const std::string& done, const Execution& run) {
       nodes.push_back(step->node);
   }
   if (run.state().controls.approve == Approve::each_node) nodes.resize(1);
-  return fmt::format("{} is done. Continue with {}{}?",
-                     done,
-                     base::first_few(nodes, kMaxNodesInQuestion),
-                     run.options.target);
+  // The first approval of a later hop is that of the previous hop's last server.
+  const bool is_new_hop = run.state().phase_of(done) == NodePhase::pending;
+  return fmt::format(
+      "{}. Continue with {}{}?",
+      is_new_hop ? "All servers run " + run.state().version_before(done) : done + " is done",
+      base::first_few(nodes, kMaxNodesInQuestion),
+      run.options.target);
 }
 
 // Returns ": " and the first line of the output, or nothing if there is none.
@@ -123,6 +126,7 @@ Result<bool> wait_unless_stopped(Execution& run,
 
 // `done` is the member that was just changed, or empty before the first step.
 Result<WaitResult> wait_for_approval(Execution& run, const std::string& done, const Step& next) {
+  TRY(run.provisions.converge({.kind = Occasion::Kind::wait}));
   // Take a fresh sample for the prompt: the last step may have moved leaders and clients.
   TRY(run.recorder.record(
       {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
@@ -153,6 +157,7 @@ Result<WaitResult> wait_while_held(Execution& run, const Step& next) {
       return true;
     }
     has_waited = true;
+    TRY(run.provisions.converge({.kind = Occasion::Kind::wait}));
     if (reason != run.state().hold) {
       TRY(run.recorder.record(
           {.step = next.id, .node = next.node, .text = reason, .data = HoldStarted{}}));

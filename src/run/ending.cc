@@ -2,7 +2,6 @@
 #include "run/ending.h"
 
 #include "actions/clients/reconnects.h"
-#include "actions/common/best_effort.h"
 #include "actions/jetstream/replica_conflicts.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -12,11 +11,11 @@
 #include "cluster/data_loss.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/restart_risks.h"
-#include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "run/consumer_recovery.h"
 #include "run/control_request.h"
 #include "run/impact.h"
+#include "run/provisions/leftovers.h"
 #include "run/recovery_options.h"
 #include "run/status.h"
 
@@ -146,7 +145,7 @@ void add_measurements(Ending& ending, Execution& run, const Outcome& outcome) {
                          .reconnected = applications.reconnected,
                          .instances = applications.instances,
                          .instances_reconnected = applications.instances_reconnected};
-  ending.canary = run.summarize_canary(outcome);
+  ending.canary = run.canary.summarize(outcome.reason, outcome.risks);
   ending.consumers = report_consumers(run.context);
   if (run.options.traffic) ending.traffic = run.options.traffic();
   const auto now = run.context.poller.cached();
@@ -174,32 +173,8 @@ std::vector<std::string> collect_follow_ups(const Execution& run) {
 
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).
 std::vector<std::string> clean_up(Execution& run, const Outcome& outcome) {
-  std::vector<std::string> left;
-  const bool has_shrunk = actions::has_shrunk(run.state().scaled);
-  if (!outcome.is_final) {
-    if (!run.state().scaled.empty())
-      left.emplace_back(
-          has_shrunk ? "A stream will have only one replica until the run is resumed or aborted."
-                     : "Streams keep their additional replicas until the run ends.");
-    return left;
-  }
-
-  if (has_shrunk) {
-    left.push_back(fmt::format(
-        "Replicas are missing for {}. The next run will add them, or you can add them with: {}",
-        actions::name_groups(actions::keys_of(run.state().scaled)),
-        actions::restore_commands(run.state().scaled, run.recorder.directory())));
-  } else if (outcome.reason == Reason::replicas_kept) {
-    left.push_back(fmt::format("Additional replicas remain for {}. Do not remove them by hand.",
-                               actions::name_groups(actions::keys_of(run.state().scaled))));
-  } else if (!run.state().scaled.empty()) {
-    left.push_back(
-        fmt::format("Additional replicas remain for {}. The next run will remove them. To do it "
-                    "yourself, wait until all replicas are current and identical, then run: {}",
-                    actions::name_groups(actions::keys_of(run.state().scaled)),
-                    actions::restore_commands(run.state().scaled, run.recorder.directory())));
-  }
-
+  auto left = clean_up_provisions(run, outcome);
+  if (!outcome.is_final) return left;
   if (outcome.reason == Reason::succeeded) {
     for (const auto& note : findings::with_id(run.state().findings, checks::kStillReferenced.id))
       left.push_back(note.what);
@@ -208,25 +183,6 @@ std::vector<std::string> clean_up(Execution& run, const Outcome& outcome) {
     left.push_back(fmt::format("The run started by {} is still paused. To continue it:\n  {}",
                                paused->user,
                                command_line(run.state().state_dir, {"resume", paused->run})));
-  }
-
-  if (const auto removed = run.remove_temp_node_files(); !removed)
-    left.push_back(removed.error().what);
-  const auto& temp = run.context.plan.temp_node;
-  if (!temp || run.state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused ||
-      plan::is_watched_through_temp_node(run.context.plan))
-    return left;
-  const auto now = run.context.poller.fetch(cluster::Freshness::health(temp->node.name));
-  const auto* sample = now.find(temp->node.name);
-  const bool responds =
-      sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name;
-  if (responds ||
-      (run.state().has_temp_node() && (sample == nullptr || !sample->is_port_closed()))) {
-    left.push_back(fmt::format(
-        "The temporary node {} {}. Remove it with: {}",
-        temp->node.name,
-        responds ? "is still running " + sample->varz->version : "may still be running",
-        command_line(run.state().state_dir, {"remove-temp-node", run.state().plan_file})));
   }
   return left;
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/execution.h"
 
-#include "actions/canary/canary_traffic.h"
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/replicas.h"
-#include "actions/keep_online.h"
 #include "base/first_few.h"
 #include "base/log.h"
 #include "base/wait.h"
@@ -16,17 +14,14 @@
 #include "net/ssh_timeouts.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
-#include "platform/platform.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "playbook/replacement.h"
-#include "playbook/turn.h"
 #include "run/consumer_recovery.h"
 #include "run/deadline.h"
 #include "run/next_steps.h"
 #include "run/recovery_options.h"
 #include "run/rollback_checks.h"
-#include "run/status.h"
 
 #include <algorithm>
 #include <mutex>
@@ -120,13 +115,6 @@ bool blocks_rollback(const RunState& state, const cluster::Diagnosis& fault) {
          state.phase_of(fault.node) != NodePhase::restarting;
 }
 
-std::set<std::string> paths_of_scaled_streams(const RunState& state) {
-  std::set<std::string> paths;
-  for (const auto& [key, original] : state.scaled)
-    paths.insert(cluster::path_of(original.group.stream_key()));
-  return paths;
-}
-
 }  // namespace
 
 Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options, Journal& journal)
@@ -171,7 +159,7 @@ Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome
     record->failed_step.clear();
     record->direction = Direction::forward;  // only the cleanup is left
     record->previous_release.clear();
-    if (record->scaled.empty()) record.reset();
+    if (!record->has_leftovers()) record.reset();
   }
 
   if (has_begun_change_ && leases.is_held()) {
@@ -216,23 +204,6 @@ std::string Execution::find_outage() {
   return is_offline ? status.error().what : "";
 }
 
-// Returns the step that adds the temporary node, if `step` may need that node and it has exited.
-const Step* Execution::find_lost_temp_node(const Step& step) {
-  const auto& list = state().steps.list;
-  const auto add =
-      std::ranges::find_if(list, [](auto& one) { return one.type().adds_temp_node(); });
-  if (add == list.end() || !state().has_temp_node() || step.node == add->node ||
-      !(state().done.contains(add->id) || step.is_undo()) || step.type().maintains_host ||
-      state().phase_of(step.node) == NodePhase::recovering)
-    return nullptr;
-  const auto now = context.poller.cached();
-  if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;
-  const base::ProgressScope silent([](const std::string&) {});
-  platform::invalidate_cached_facts();
-  const auto facts = context.executors.at(add->node)->facts();
-  return facts && !facts->running ? &*add : nullptr;
-}
-
 // Leaders are moved only between node changes. Otherwise a server that is about to stop could
 // become a leader and force another election.
 bool Execution::may_move_leaders(const Step& step) const {
@@ -245,97 +216,6 @@ actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
   auto streams = actions::find_stalled_sourcing_streams(state().before, context.poller.cached());
   std::erase_if(streams, [&](const auto& key) { return resumed_copies_.contains(key); });
   return streams;
-}
-
-// Starts, updates or stops the canary analysis. Its baseline begins at the first step on a member,
-// after the temporary node has joined.
-void Execution::observe_canary(const Step& step) {
-  const auto& run = state();
-  const bool has_template = platform::uses_pod_template(context.plan);
-  const bool is_change = !keeps_release(run.steps) || has_template ||
-                         actions::may_apply_config_edits(run.steps, run.findings);
-  const bool begins =
-      is_change && step.is_of_member() &&
-      std::ranges::count(run.remaining_steps(), playbook::kAnalyzeCanary, &Step::action) > 0;
-  // Keep observing after the last analysis, so that late errors appear in the summary. Stop before
-  // the temporary node is removed, because natsctl's own connections would delay that.
-  const bool is_needed =
-      (begins || context.canary != nullptr) && !step.is_undo() && !step.type().removes_temp_node();
-
-  if (context.canary == nullptr) canary_.discard_calls();
-  if (begins && context.canary == nullptr) {
-    std::set<std::string> stuck;
-    for (const auto& finding : run.findings) {
-      if (canary::is_traffic_failure(finding)) canary_.analysis.assume_worked(finding.subject);
-      if (finding.id == canary::kWorkStuck.id || finding.id == canary::kInconclusive.id)
-        stuck.insert(finding.subject);
-    }
-    context.flows->remember_work(run.before, std::move(stuck));
-  }
-
-  context.canary = is_needed ? &canary_ : nullptr;
-  // Any planned restart needs the API advisories, which tell deleted data from lost data.
-  const bool is_planned_restart = playbook::restarts(run.steps, step.node) &&
-                                  run.phase_of(step.node) != NodePhase::recovering &&
-                                  !playbook::operation_of(run.steps).restarts_faulty_server;
-  // They also show the requests that fail because a stream is scaled.
-  const bool is_scaled =
-      !step.is_undo() && !step.type().concerns_temp_node() &&
-      playbook::has_effect(run.steps, playbook::Effect::adds_replicas) &&
-      (step.type().effect == playbook::Effect::adds_replicas || !run.scaled.empty());
-  canary_.count_rejections(paths_of_scaled_streams(run));
-  if (!is_needed && !is_planned_restart && !is_scaled) return canary_.unsubscribe();
-  canary_.subscribe(step.node);
-  if (!is_needed) return;
-  canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
-  if (step.action != playbook::kAnalyzeCanary)
-    actions::record_client_traffic(canary_, context.poller);
-}
-
-// A step without a gate only installs the config for a restart, which follows a gate.
-Result<void> Execution::learn_traffic_before(const Step& step, const std::stop_token& stop) {
-  if (!step.reloads_config() || step.is_undo() || !step.gate ||
-      std::ranges::count(state().remaining_steps(), playbook::kAnalyzeCanary, &Step::action) == 0 ||
-      std::exchange(has_learned_traffic_, true))
-    return {};
-  auto wait_context = base::wait_context();
-  wait_context.stop = stop;
-  const base::WaitScope scope(std::move(wait_context));
-  return actions::learn_traffic(canary_, context.poller);
-}
-
-std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
-  std::vector<std::string> lines;
-  // After a rollback, errors caused by the new version no longer apply.
-  if (canary_.analysis.has_canary() && !is_rolled_back(outcome.reason)) {
-    const bool is_complete = state().remaining_steps().empty();
-    if (is_complete)
-      canary_.update(state().before, keeps_release(state().steps) ? "" : state().release);
-    lines = canary_.summarize(outcome.risks, is_complete);
-  }
-  canary_.count_rejections(paths_of_scaled_streams(state()));
-  if (auto line = canary_.describe_rejections(); !line.empty()) lines.push_back(std::move(line));
-  return lines;
-}
-
-// Returns whether the step's server is yet to stop, and has a stream that has lost its additional
-// replicas.
-bool Execution::has_reset_groups(const Step& step) const {
-  const auto phase = state().phase_of(step.node);
-  if (state().scaled.empty() || !step.is_of_member() || step.type().changes_replicas() ||
-      is_changed(phase) || phase == NodePhase::recovering)
-    return false;
-  const auto now = context.poller.cached();
-  const auto is_complete = [&](const plan::Node& node) {
-    const auto* sample = now.find(node.name);
-    return sample != nullptr && sample->varz &&
-           (!sample->jetstream || !sample->jetstream->jsz.disabled);
-  };
-  if (!std::ranges::all_of(context.plan.nodes, is_complete)) return false;
-  const auto before = state().before.find(step.node);
-  const bool has_restarted = phase == NodePhase::restarting && before != state().before.end() &&
-                             before->second.server_id != now.nodes.at(step.node).varz->server_id;
-  return !has_restarted && !actions::find_reset_groups(state().scaled, now, step.node).empty();
 }
 
 Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop) {
@@ -383,8 +263,7 @@ void Execution::watch(const Step& step) {
   const bool has_crash = std::this_thread::get_id() == thread_ && !check_no_crash(step) &&
                          !step.type().is_opaque() && !step.reloads_config();
   if (has_crash || leases.conflict() || (are_all_silent && !find_outage().empty()) ||
-      find_lost_temp_node(step) != nullptr ||
-      (step.gate && watches_resets_ && has_reset_groups(step)) ||
+      provisions.has_new_gap(step) ||
       (step.gate && (!find_stalls_to_undo(step).empty() || !find_copies_to_resume(step).empty())))
     disturbance_.request_stop();
   watched_at_ = context.clock.now();
@@ -426,24 +305,11 @@ StepResult Execution::run_with_retries(const Step& step,
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
     const auto ssh_reconnections = net::count_ssh_reconnections();
 
-    // If a restart may be in progress, continue even if the temporary node is not ready or fails.
+    // A restart that may be in progress continues even without its provisions.
     const bool is_restarting = state().phase_of(step.node) == NodePhase::restarting;
-    StepResult done;
-    if (const auto* lost = find_lost_temp_node(step)) {
-      auto add = *lost;
-      if (is_restarting) add.gate.reset();
-      done = steps.execute(add, stop);
-      // The temporary Pod may have been removed to make room for a member. `step` has not failed.
-      if (!done && done.failure().error.code == ErrorCode::refused &&
-          !done.failure().needs_acceptance() && platform::uses_pod_template(context.plan))
-        done.failure().progress = Progress::pending;
-    }
-
-    observe_canary(step);
+    auto done = provisions.converge(step, stop);
+    canary.follow(step);
     if (done) done = end_stalls(step, stop);
-    const bool was_reset = has_reset_groups(step);
-    if (done && was_reset) done = steps.scale_reset_groups(step, stop);
-    watches_resets_ = !was_reset || !has_reset_groups(step);
 
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;
@@ -462,7 +328,7 @@ StepResult Execution::run_with_retries(const Step& step,
                                   net::count_ssh_reconnections() != ssh_reconnections);
     const bool was_disturbed =
         (has_reconnected && attempt < kMaxDisturbances) ||
-        (may_repeat && (source.stop_requested() || find_lost_temp_node(step) != nullptr));
+        (may_repeat && (source.stop_requested() || provisions.has_new_gap(step)));
     if (!was_disturbed) return done;
     platform::invalidate_cached_facts();
   }
@@ -471,16 +337,14 @@ StepResult Execution::run_with_retries(const Step& step,
 StepResult Execution::execute(const Step& step, const std::stop_token& stop) {
   if (context.consumer_recovery != nullptr) context.consumer_recovery->begin_step();
   return run_with_retries(step, stop, [&](const std::stop_token& token) -> StepResult {
+    const auto& type = step.type();
     const bool may_follow_other_run =
         state().predecessor || playbook::operation_of(state().steps).restarts_faulty_server;
-    if (!leases.is_held() && (step.type().needs_leases() || may_follow_other_run))
-      TRY(hold_lease());
-    // Clearing consumer stalls requires the access that the temporary node provides.
-    if (step.type().removes_temp_node() || step.action == playbook::kVerify)
-      TRY(wait_for_consumers(step, token));
-    TRY(learn_traffic_before(step, token));
+    if (!leases.is_held() && (type.needs_leases() || may_follow_other_run)) TRY(hold_lease());
+    if (type.needs_settled_consumers()) TRY(wait_for_consumers(step, token));
+    TRY(canary.learn_traffic_before(step, token));
 
-    if (step.is_read_only() || step.type().changes_only_files()) return steps.execute(step, token);
+    if (step.is_read_only() || type.changes_only_files()) return steps.execute(step, token);
     context.flows->begin_step(step.id);
     if (step.restarts_member()) {
       has_restarted_ = true;
@@ -637,23 +501,6 @@ Result<Outcome> Execution::finish_unless_clients_missing(Reason reason, const st
   for (const auto& finding : missing)
     outcome.risks.push_back(findings::entry_for(finding));
   return outcome;
-}
-
-Result<void> Execution::remove_temp_node_files() {
-  const auto& list = state().steps.list;
-  const bool is_staged = state().ever_touched.contains(playbook::step_id({}, "stage-release"));
-  const auto step = std::ranges::find_if(list, [&](const playbook::Step& one) {
-    return one.type().concerns_temp_node() && (is_staged || state().ever_touched.contains(one.id));
-  });
-  const auto& temp = context.plan.temp_node;
-  const auto node = step != list.end()            ? step->node
-                    : temp && state().predecessor ? temp->node.name
-                                                  : "";
-  if (state().has_temp_node() || !context.executors.contains(node)) return {};
-  auto removed = context.executors.at(node)->forget();
-  if (!removed)
-    return std::move(removed).error().in("The files of " + node + " could not be removed");
-  return {};
 }
 
 }  // namespace run

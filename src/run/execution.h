@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "canary/observer.h"
+#include "run/canary_watch.h"
 #include "run/exit_code.h"
 #include "run/history_writer.h"
 #include "run/leases.h"
+#include "run/provisions/provisions.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
 #include "run/step_runner.h"
@@ -66,10 +67,10 @@ struct Execution {
 
   using Work = std::function<StepResult(const std::stop_token&)>;
 
-  // Runs `work` for the step, and retries it after a disruption that is unrelated to the health of
+  // Converges the provisions, and runs `work` for the step. Retries it after a disruption that is unrelated to the health of
   // the cluster members:
   // - The network or a tunnel was down. natsctl waits for the network indefinitely.
-  // - The temporary node exited. It is restarted.
+  // - A provision was lost. It is added again.
   // - A consumer stalled after a leader move, during a read-only step. The leader is moved back.
   // - A mirror or source lost its consumer during a read-only step. The stream leader is moved.
   // The work is canceled as soon as a disruption is detected or the run loses its lease. Fails if a
@@ -134,13 +135,6 @@ struct Execution {
   // has not reconnected, uses Reason::clients_missing instead of `reason`.
   base::Result<Outcome> finish_unless_clients_missing(Reason reason, const std::string& text);
 
-  // Returns the lines of Ending::canary.
-  std::vector<std::string> summarize_canary(const Outcome& outcome);
-
-  // Removes the temporary node's files, unless the node is still running or does not belong to this
-  // run.
-  base::Result<void> remove_temp_node_files();
-
   RunnerContext& context;
   const RunnerOptions options;
   Recorder recorder;
@@ -148,6 +142,8 @@ struct Execution {
   ExitWatch exits;
   StepRunner steps;
   HistoryWriter history{context, recorder};
+  Provisions provisions{*this};
+  CanaryWatch canary{context, recorder.state()};
   // The number of RunState::exits from which the cluster has recovered. Later ones may explain a
   // failure.
   std::size_t handled_exits = recorder.state().exits.size();
@@ -155,19 +151,14 @@ struct Execution {
  private:
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
-  void observe_canary(const playbook::Step& step);
-  base::Result<void> learn_traffic_before(const playbook::Step& step, const std::stop_token& stop);
   StepResult check_no_crash(const playbook::Step& step);
   std::string find_outage();
   bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
   actions::GroupKeys find_copies_to_resume(const playbook::Step& step) const;
-  bool has_reset_groups(const playbook::Step& step) const;
   base::Result<void> end_stalls(const playbook::Step& step, const std::stop_token& stop);
-  const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
-  canary::Observer canary_{context.plan, context.poller, *context.flows};
   bool has_begun_change_ = false;                              // see platform::Deployment
   const std::thread::id thread_ = std::this_thread::get_id();  // of the runner
   std::mutex watch_mutex_;
@@ -176,8 +167,6 @@ struct Execution {
   std::set<std::pair<std::string, std::string>> undone_stalls_;  // (group key, step ID)
   actions::GroupKeys resumed_copies_;                            // since the last restart
   bool has_restarted_ = false;
-  bool has_learned_traffic_ = false;
-  bool watches_resets_ = false;  // not if scaling has just turned out to be impossible
 };
 
 }  // namespace run

@@ -86,7 +86,8 @@ constexpr auto names_of(Evidence) {
                                           "crashed",
                                           "clients-missing",
                                           "inconclusive",
-                                          "regression"});
+                                          "regression",
+                                          "target-rejected"});
 }
 
 constexpr auto names_of(Progress) {

@@ -265,7 +265,8 @@ Lines describe_other_impact(const RunState& state, const Stop& evidence) {
   // All other risks already describe their impact on applications.
   if (!evidence.risks.empty() || has_diagnosis || reason == Reason::clients_missing) return {};
   for (const auto& [node, sample] : evidence.now.nodes) {
-    if (!sample.varz && !sample.is_port_closed()) return {};  // such as the temporary node
+    const bool is_expected = state.before.contains(node) || state.has_temp_node();
+    if (is_expected && !sample.varz && !sample.is_port_closed()) return {};
   }
   if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};

@@ -4,12 +4,10 @@
 #include "actions/clients/reconnects.h"
 #include "base/log.h"
 #include "base/redact.h"
-#include "checks/feature_flags.h"
 #include "cluster/cluster_diagnosis.h"
 #include "cluster/diagnosis.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
-#include "parity/test_target.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/playbook.h"
@@ -75,9 +73,7 @@ bool is_silent(const std::string& node, const cluster::Snapshot& now) {
 bool is_waiting_for_pod(const Execution& run) {
   const auto& plan = run.context.plan;
   if (!platform::uses_pod_template(plan)) return false;
-  if (plan.temp_node && run.state().has_temp_node() &&
-      is_silent(plan.temp_node->node.name, run.context.poller.cached()))
-    return true;
+  if (is_silent(run.provisions.added_server(), run.context.poller.cached())) return true;
   return std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
     const auto facts = run.context.executors.at(node.name)->facts();
     return facts && !facts->is_ready;
@@ -146,6 +142,8 @@ Evidence weigh_evidence(const RunState& state, const Step& step, const Failure& 
       return step.applies_change() && (step.node.empty() || failure.server == step.node)
                  ? failure.evidence
                  : Evidence::none;
+    case Evidence::target_rejected:  // says nothing about a member
+      return Evidence::none;
     case Evidence::crashed:
       return state.crashed.contains(step.node) && !is_changed(state.phase_of(step.node))
                  ? Evidence::exited
@@ -194,10 +192,7 @@ bool is_target_rejected(const RunState& state, const Failure& failure) {
   const auto is_untouched = [&](const std::string& node) {
     return state.phase_of(node) == NodePhase::pending;
   };
-  const auto is_of_target = [](const std::string& risk) {
-    return parity::is_target_risk(risk) || risk == checks::kAckSubjectsChange.id;
-  };
-  return std::ranges::any_of(failure.error.risks, is_of_target) && !state.predecessor &&
+  return failure.evidence == Evidence::target_rejected && !state.predecessor &&
          std::ranges::all_of(playbook::members_of(state.steps), is_untouched);
 }
 

@@ -20,7 +20,7 @@ struct Decision {
 };
 
 // Returns whether the target has failed its test before any member's turn. Such a run ends instead of
-// pausing, because its temporary node would keep that release in the cluster.
+// pausing, because there is nothing to resume.
 bool is_target_rejected(const RunState& state, const actions::Failure& failure);
 
 // Adds a new diagnosis of the servers to the failure of a step. Logs and returns the response of the

@@ -5,7 +5,6 @@
 #include "actions/common/server.h"
 #include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
-#include "plan/temp_node.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/control_request.h"
@@ -90,7 +89,6 @@ Result<EarlyOutcome> IncidentHandler::wait_for_cluster(const Step& step, base::n
 
 // Undoes what the response calls for. Returns an outcome only if that fails.
 Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision& decision) {
-  const auto& type = step.type();
   const auto cause = fmt::format("{} failed: {}", step.id, decision.failure.error.what);
   if (decision.response == Response::pause) return EarlyOutcome();
   if (decision.response == Response::abort) {
@@ -102,7 +100,8 @@ Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision
     return settle(step.node, intent_of(decision.response), cause);
   } else if (step.reloads_config()) {
     return recover_together(run_, step, cause);
-  } else if (run_.state().undo == std::vector{type.undo} && !step.node.empty()) {
+  } else if (run_.state().undo == std::vector{step.provision()} && step.provides() &&
+             !step.node.empty()) {
     TRY(undo_effects());  // remove the new server, which failed to join
   }
   return EarlyOutcome();
@@ -111,13 +110,13 @@ Result<EarlyOutcome> IncidentHandler::undo_step(const Step& step, const Decision
 // Pauses, ends or rolls back the run, once the failed step has been dealt with.
 Result<Outcome> IncidentHandler::stop_after(const Step& step, const Decision& decision) {
   const auto& state = run_.state();
-  const auto& type = step.type();
   const auto& [failure, incident, response] = decision;
   const auto& cause = failure.error.what;
   if (response == Response::abort) {
     if (is_target_rejected(state, failure))
       return Outcome::finished(Reason::not_ready, cause).after(failure);
-    const bool is_refusal = type.ends_run_on_failure() && failure.error.code == ErrorCode::refused;
+    const bool is_refusal =
+        step.type().ends_run_on_failure() && failure.error.code == ErrorCode::refused;
     return Outcome::finished(is_refusal ? Reason::findings : Reason::step_failed, cause)
         .after(failure);
   }
@@ -215,7 +214,6 @@ Result<Outcome> IncidentHandler::interrupt() {
   }
   const bool is_signal = options.signal.stop_requested() || options.immediate.stop_requested();
   const auto lack_of_time = is_late || is_signal ? "" : describe_lack_of_time(run_);
-  if ((is_late || !lack_of_time.empty()) && !is_signal) TRY(clean_up_for_deadline(run_));
   if (!lack_of_time.empty()) return Outcome::paused(Reason::deadline_exceeded, lack_of_time);
   const auto where =
       node.empty() ? std::string("at a safe point") : fmt::format("while upgrading {}", node);
@@ -285,58 +283,28 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
 // Leftovers are harmless, so the run ends even if an undo step fails. The summary lists them.
 Result<void> IncidentHandler::undo_effects() {
   for (const auto& step : undo_steps(run_.state())) {
-    if (step.type().removes_temp_node() && plan::is_watched_through_temp_node(run_.context.plan))
-      continue;  // see commands/monitoring_proxy.h
-    TRY(run_.try_to_execute(step));
+    if (!step.is_provision()) TRY(run_.try_to_execute(step));
   }
-  return {};
+  return run_.provisions.converge({.kind = Occasion::Kind::end});
 }
 
-// A rollback uses the same best-effort steps as the upgrade, even if the run has already undone
-// them.
-Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
-  const auto& state = run_.state();
-  for (const auto& step : std::vector(state.steps.list)) {
-    const auto& undo = step.type().undo;
-    if (step.is_of_member() || undo.empty() || !state.ever_touched.contains(step.id)) continue;
-    const auto* undone = state.find_action(undo);
-    const bool is_intact = std::ranges::contains(state.undo, undo) &&
-                           (undone == nullptr || !state.ever_touched.contains(undone->id));
-    const auto done = is_intact ? StepResult() : run_.execute(step, run_.options.immediate);
-    if (done) continue;
-    if (done.failure().is_canceled()) return done.failure().error;
-    return EarlyOutcome(
-        Outcome::paused(Reason::step_failed,
-                        fmt::format("{}; {} failed: {}", cause, step.id, done.failure().error.what))
-            .after(done.failure()));
-  }
-  return EarlyOutcome();
-}
-
-// Rolls back all changed nodes. As during the upgrade, the temporary node takes over clients, and a
-// serving node is stopped only while the others are healthy. A requested rollback can pause between
+// Rolls back all changed nodes. As during the upgrade, a serving node has its provisions, and is
+// stopped only while the others are healthy. A requested rollback can pause between
 // two nodes; one started by policy.on_failure cannot.
 Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state, run_.context.poller.fetch());
-  for (bool has_redone_effects = false; !nodes.empty();) {
-    const auto now = run_.context.poller.fetch();
-    sort_for_rollback(nodes, state, now);
+  while (!nodes.empty()) {
+    sort_for_rollback(nodes, state, run_.context.poller.fetch());
     const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
-    // The temporary node could not join while the server is down.
-    const auto* sample = now.find(node);
-    if (is_changed(state.phase_of(node)) && (sample == nullptr || sample->varz) &&
-        !std::exchange(has_redone_effects, true)) {
-      if (auto early = TRY(redo_effects(cause))) return early;
-    }
     if (auto early = TRY(settle(node, Intent::roll_back, cause))) return early;
   }
 
-  // Rebalancing is best effort, and may need the temporary node's access to the system account.
+  // Rebalancing is best effort, and may need a provision.
   if (const auto* found = state.find_action("rebalance-clients");
       found != nullptr && state.has_recovered_node) {
     TRY(run_.try_to_execute(as_undo(*found)));

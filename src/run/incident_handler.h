@@ -47,7 +47,6 @@ class IncidentHandler {
   base::Result<Outcome> stop_after(const playbook::Step& step, const Decision& decision);
   base::Result<Outcome> execute_request(ControlRequest request);
   base::Result<EarlyOutcome> settle_nodes(Intent intent, const std::string& cause);
-  base::Result<EarlyOutcome> redo_effects(const std::string& cause);
   base::Result<void> undo_effects();
   base::Result<EarlyOutcome> roll_back_nodes(const std::string& cause);
   base::Result<EarlyOutcome> pause_if_requested();

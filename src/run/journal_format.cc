@@ -35,12 +35,17 @@ void migrate_to_format_4(base::Json& event) {
 // Format 5 added the state before a stop to the run records in `run_started`.
 void migrate_to_format_5(base::Json&) {}
 
+// Format 6 added the evidence `target-rejected`. An older failure of that kind pauses a resumed run
+// instead of ending it.
+void migrate_to_format_6(base::Json&) {}
+
 // Each entry converts the format that is its index to the next one.
 constexpr std::array kMigrations = {migrate_to_format_1,
                                     migrate_to_format_2,
                                     migrate_to_format_3,
                                     migrate_to_format_4,
-                                    migrate_to_format_5};
+                                    migrate_to_format_5,
+                                    migrate_to_format_6};
 static_assert(kMigrations.size() == kJournalFormat, "each format needs a migration");
 
 }  // namespace

@@ -10,7 +10,7 @@
 namespace run {
 
 // The format that this natsctl writes. A journal without a number has format 0.
-inline constexpr std::int64_t kJournalFormat = 5;
+inline constexpr std::int64_t kJournalFormat = 6;
 
 // Converts an event that was written in `format`, from 0 to kJournalFormat, to the current format.
 base::Json migrate_event(base::Json event, std::int64_t format);

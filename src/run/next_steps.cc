@@ -63,9 +63,10 @@ std::vector<Step> undo_steps(const RunState& state) {
   auto open = state.undo;
   // Undo in reverse step order. A rollback may have left `state.undo` in a different order.
   for (const auto& step : state.steps.list) {
-    const auto& action = step.type().undo.empty() ? step.action : step.type().undo;
+    const auto& undo = step.type().undo;
+    const auto& action = undo.empty() ? step.action : undo;
     if (std::erase(open, action) == 0) continue;
-    const auto node = step.type().changes_replicas() ? std::string() : step.node;
+    const auto node = step.is_of_member() ? std::string() : step.node;
     steps.insert(steps.begin(),
                  playbook::as_undo({.id = playbook::step_id(node, action),
                                     .action = action,

@@ -50,7 +50,7 @@ std::multimap<std::string, MeasuredStep> measure_steps(const std::vector<Event>&
 }
 
 bool is_cleanup(const playbook::Step& step) {
-  return step.stage == playbook::Stage::release && !step.is_of_member();
+  return step.releases() && !step.is_of_member();
 }
 
 }  // namespace

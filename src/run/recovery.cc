@@ -139,9 +139,7 @@ class NodeRecovery {
         {.node = node_, .text = cause_, .data = RecoveryStarted{is_rollback}}));
     for (auto step : list) {
       // Do not run a command twice. The other steps are idempotent.
-      if (step.type().effect == playbook::Effect::runs_command &&
-          run_.state().done.contains(step.id))
-        continue;
+      if (step.runs_command() && run_.state().done.contains(step.id)) continue;
       // A server that has neither restarted nor reloaded needs no health check.
       if (step.gate && !restarts && !step.type().changes() && !has_reloaded()) step.gate.reset();
       auto done = execute(step);
@@ -254,7 +252,8 @@ Result<EarlyOutcome> recover_together(Execution& run,
                                       const Step& failed,
                                       const std::string& cause) {
   if (!playbook::file_source_of(run.state().steps).empty()) {
-    const Step undo{playbook::kUndoPrefix + failed.id, failed.action, {}, failed.args};
+    auto undo = as_undo(failed);
+    undo.gate.reset();
     TRY(run.try_to_execute(undo));
   }
   for (const auto& node : playbook::nodes_of_step(failed)) {

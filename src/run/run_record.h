@@ -56,6 +56,9 @@ struct RunRecord {
     return paused_run && paused_run->run == other;
   }
 
+  // Returns whether a later run has to clean up, even if this one has ended.
+  bool has_leftovers() const { return !scaled.empty(); }
+
   bool is_rolling_back() const { return direction == Direction::rollback; }
 
   // Returns whether the run has started changing a member, has failed or is rolling back, and so has

@@ -18,8 +18,8 @@ namespace run {
 namespace {
 
 constexpr const char* kNoDataLost = "no-stream-data-lost";
-constexpr const char* kRestoreReplicas = "restore-replicas";
 
+using playbook::kRestoreReplicas;
 using playbook::Step;
 
 // Returns the phase that a member has reached when a step of this stage begins.
@@ -78,10 +78,10 @@ struct Transition {
     state.has_inherited_stop = state.predecessor->at_stop.has_value();
     state.may_have_missed_exit = !state.scaled.empty();
     // Inherit only those undo actions of the predecessor for which this run has a step.
-    for (const auto& type : playbook::action_types()) {
-      if (std::ranges::contains(state.predecessor->undo, type.undo) &&
-          state.find_action(type.undo) != nullptr && !std::ranges::contains(state.undo, type.undo))
-        state.undo.push_back(type.undo);
+    for (const auto& undo : state.predecessor->undo) {
+      if (std::ranges::contains(playbook::action_types(), undo, &playbook::ActionType::undo) &&
+          state.find_action(undo) != nullptr && !std::ranges::contains(state.undo, undo))
+        state.undo.push_back(undo);
     }
   }
 
@@ -146,6 +146,9 @@ struct Transition {
   }
 
   void operator()(const ReplicasRecorded& recorded) const {
+    for (const auto& [key, original] : state.scaled) {
+      if (!recorded.scaled.contains(key)) state.restored_at[key] = event.time;
+    }
     state.scaled = recorded.scaled;
     if (!state.scaled.empty() && !std::ranges::contains(state.undo, kRestoreReplicas))
       state.undo.emplace_back(kRestoreReplicas);
@@ -159,15 +162,16 @@ struct Transition {
       state.crashed.erase(node);
     // Each change needs a new approval, because a playbook may change a node in several passes.
     if (started.changes) state.approved.erase(event.node);
+    track_provision(step_of_event());
     const auto* step = state.find(event.step);
     if (step == nullptr) return;
     if (step->action == playbook::kAnalyzeCanary) state.inconclusive.clear();
-    const auto& type = step->type();
+    const auto& undo = step->type().undo;
     if (!step->is_read_only()) state.ever_touched.insert(event.step);
     if (step->is_of_member()) {
       state.nodes[step->node] = std::max(state.phase_of(step->node), phase_at(step->stage));
-    } else if (!type.undo.empty() && !std::ranges::contains(state.undo, type.undo)) {
-      state.undo.push_back(type.undo);
+    } else if (!undo.empty() && !std::ranges::contains(state.undo, undo)) {
+      state.undo.push_back(undo);
     }
   }
 
@@ -184,18 +188,14 @@ struct Transition {
     if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
     if (event.step.contains("/rebalance-clients")) state.balance = event.text;
 
+    if (const auto action = step_of_event().action;
+        action != kRestoreReplicas || state.scaled.empty())
+      std::erase(state.undo, action);
     const auto* step = state.find(event.step);
-    const auto action =
-        step == nullptr ? event.step.substr(event.step.rfind('/') + 1) : step->action;
-    // A server's own step restores only that server's streams.
-    const bool is_partial =
-        action == kRestoreReplicas && !event.node.empty() && !state.scaled.empty();
-    if (step == nullptr) return is_partial ? void() : mark_undone(action);
-    if (!is_partial) std::erase(state.undo, action);
-    // Retiring a server and moving replicas cannot be undone once complete.
-    if (step->type().effect == playbook::Effect::retires_server ||
-        step->type().effect == playbook::Effect::moves_replicas)
-      std::erase(state.undo, step->type().undo);
+    if (step == nullptr) return;
+    if (step->provides()) state.provided.insert(step->id);
+    if (const auto& type = step->type(); type.is_final_once_done())
+      std::erase(state.undo, type.undo);
     if (step->is_of_member()) advance_node_phase(step->node);
 
     // The gate has verified the data, so later losses are not attributed to this restart.
@@ -209,10 +209,14 @@ struct Transition {
   }
 
   void operator()(const StepFailed& failure) const {
-    state.failed = event.step;
-    state.failure = failure;
     state.failures.push_back(event);
     state.current.reset();
+    // A provision that remains is no reason to stop, and must not hide the one that the run has.
+    if (const auto step = step_of_event();
+        step.is_undo() && step.releases() && !step.is_of_member())
+      return;
+    state.failed = event.step;
+    state.failure = failure;
     state.message = event.text;
   }
 
@@ -234,8 +238,7 @@ struct Transition {
       if (step.node != event.node) continue;
       state.done.erase(step.id);
       // Assume that a hook has changed the node, because its effects are unknown.
-      if (step.type().effect == playbook::Effect::runs_command &&
-          state.ever_touched.contains(step.id))
+      if (step.runs_command() && state.ever_touched.contains(step.id))
         state.has_recovered_node = true;
     }
   }
@@ -298,17 +301,7 @@ struct Transition {
     }
     state.phase = Phase::running;
     state.reason.reset();
-    reopen_restoration();
-  }
-
-  // Marks the step that restores replica counts as pending if groups are still scaled. That step
-  // succeeds even if it skips groups, for example while a server is down, and a retry may work now.
-  void reopen_restoration() const {
-    const auto& list = state.steps.list;
-    const auto last = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
-      return step.type().effect == playbook::Effect::restores_replicas;
-    });
-    if (last != list.rend() && !state.scaled.empty()) state.done.erase(last->id);
+    state.attempted_removals.clear();
   }
 
   void operator()(const RunFinished& finished) const {
@@ -336,13 +329,24 @@ struct Transition {
     state.nodes[node] = state.has_steps_left(node) ? NodePhase::verifying : NodePhase::done;
   }
 
-  // Marks the steps that the `undo` action has reverted as pending again.
-  void mark_undone(const std::string& undo) const {
-    if (std::erase(state.undo, undo) == 0) return;
-    for (const auto& step : state.steps.list) {
-      if (step.type().undo == undo && !is_changed(state.phase_of(step.node)))
-        state.done.erase(step.id);
-    }
+  // An undo step is not in the list, but its ID ends with its action.
+  Step step_of_event() const {
+    const auto* listed = state.find(event.step);
+    return listed != nullptr
+               ? *listed
+               : Step{event.step, event.step.substr(event.step.rfind('/') + 1), event.node};
+  }
+
+  // A member's own step removes only what its own step has added.
+  void track_provision(const Step& step) const {
+    if (step.provides()) state.attempted_removals.erase(step.provision());
+    if (!step.releases()) return;
+    if (!step.is_of_member()) state.attempted_removals.insert(step.provision());
+    std::erase_if(state.provided, [&](const std::string& id) {
+      const auto& added = *state.find(id);
+      return added.provision() == step.provision() &&
+             (!step.is_of_member() || added.node == step.node);
+    });
   }
 
   // Marks the next node's gates as pending again, because their results are stale after a wait
@@ -451,8 +455,7 @@ bool RunState::has_steps_left(const std::string& node) const {
 }
 
 bool RunState::has_temp_node() const {
-  return std::ranges::any_of(
-      undo, [](const auto& action) { return playbook::action_type(action).removes_temp_node(); });
+  return std::ranges::contains(undo, playbook::kRemoveTempNode);
 }
 
 std::string RunState::version_before(const std::string& node) const {
@@ -506,11 +509,9 @@ RunRecord record_of(const RunState& state) {
     record.at_stop = own->second.at_stop;
   }
 
-  // Omit failures that a new run handles itself: it rechecks pending and temporary nodes, and
-  // repeats staging and maintenance commands.
+  // A new run checks the members that are still pending again.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (failed != nullptr && failed->action != playbook::kMaintainHost &&
-      !failed->type().adds_temp_node() && failed->action != "stage-release" &&
+  if (failed != nullptr && !failed->type().is_repeated_by_new_run() &&
       (!failed->is_of_member() || failed->node == record.node_in_progress))
     record.failed_step = failed->id;
   // A new run would not know about a crash (I37).

@@ -87,6 +87,10 @@ struct RunState {
   std::map<std::string, NodePhase> nodes;  // progress by node name
   // The undo action (ActionType::undo) for each cluster-wide change that may still be in effect.
   std::vector<std::string> undo;
+  std::set<std::string> provided;  // the steps that have added a provision which is still complete
+  // The provisions (Step::provision()) that this process has tried to remove since they were added.
+  std::set<std::string> attempted_removals;
+  std::map<std::string, base::WallTime> restored_at;  // when a group left `scaled`
   bool has_inherited_stop = false;       // the predecessor's RunRecord::at_stop is not compared yet
   std::optional<RunRecord> predecessor;  // unfinished run that this run took over
   std::optional<RunRecord> paused_run;   // run that stays paused during this run

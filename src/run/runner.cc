@@ -62,6 +62,11 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
   run_.context.flows->remember_streams(state().before);
   platform::invalidate_cached_facts();
   auto outcome = work();
+  if (outcome && !outcome->is_final && !run_.leases.conflict() && base::check_canceled()) {
+    // A second signal or a network outage ends the cleanup, but not the pause.
+    const auto left = run_.provisions.converge({Occasion::Kind::pause, nullptr, &*outcome});
+    if (!left && left.error().code != ErrorCode::canceled) outcome = left.error();
+  }
 
   // Renew the lease first, because the cleanup also changes the nodes.
   if (run_.leases.is_held() && outcome && outcome->is_final) static_cast<void>(run_.hold_lease());
@@ -134,11 +139,18 @@ Result<Outcome> Runner::execute_steps() {
 
 Result<EarlyOutcome> Runner::execute_or_handle_failure(const Step& step) {
   const auto started = run_.context.clock.now();
-  const auto done = execute(step);
+  auto done = execute(step);
   if (done && step.action == playbook::kVerify) verified_exits_ = state().exits.size();
-  if (!done)
+  if (!done) {
+    // A failure within a member's turn concerns that member, even if it is that of a provision.
+    const auto* provision = state().find(done.failure().provision);
+    const auto failed =
+        provision != nullptr && state().node_in_progress().empty() ? *provision : step;
+    if (failed.provides() && !executed_.contains(playbook::step_id({}, playbook::kPreflight)))
+      blame_edited_config(done.failure());
     return incidents_.handle_failure(
-        step, done.failure(), Attempt::first, run_.context.clock.now() - started);
+        failed, done.failure(), Attempt::first, run_.context.clock.now() - started);
+  }
   executed_.insert(step.id);
   return EarlyOutcome();
 }
@@ -175,14 +187,10 @@ Result<bool> Runner::update_node_order(const Step& next, const cluster::Snapshot
   return true;
 }
 
-// A node in progress is completed first, and a stream under repair gets its replicas back, unless an
-// immediate stop is requested.
+// A node in progress is completed first, unless an immediate stop is requested.
 Result<EarlyOutcome> Runner::stop_if_requested() {
   const auto& options = run_.options;
-  const auto& next = *state().remaining_steps().front();
-  const bool restores_copies = actions::has_shrunk(state().scaled) &&
-                               next.type().effect == playbook::Effect::rebuilds_replicas;
-  if (!state().node_in_progress().empty() || restores_copies) {
+  if (!state().node_in_progress().empty()) {
     if (options.immediate.stop_requested()) return EarlyOutcome(TRY(incidents_.interrupt()));
     return EarlyOutcome();
   }
@@ -208,7 +216,7 @@ StepResult Runner::execute(const Step& step) {
     if (auto lack = describe_lack_of_time(run_); !lack.empty())
       return Error(ErrorCode::canceled, std::move(lack));
   } else if (step.restarts_member() && phase < NodePhase::restarting &&
-             playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
+             std::ranges::any_of(state().steps.list, &Step::runs_command)) {
     TRY(check_config(step.node));  // a command may have edited the config (I5)
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
   }
@@ -295,6 +303,18 @@ Result<void> Runner::check_config(const std::string& node) const {
                                          state().before,
                                          {context.executors, context.poller});
   return findings::refusal(found, context.plan.policy.accept);
+}
+
+// A provision is made from the members' configs, which may have been edited during a pause.
+void Runner::blame_edited_config(Failure& failure) const {
+  for (const auto& node : playbook::members_of(state().steps)) {
+    if (failure.progress != Progress::start_failed || state().phase_of(node) != NodePhase::pending)
+      continue;
+    if (const auto checked = check_config(node); !checked) {
+      failure.error.what += "\n" + checked.error().what;
+      return;
+    }
+  }
 }
 
 // Repeats the final verification unless this process ran it and no server has exited since, because

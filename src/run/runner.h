@@ -22,7 +22,7 @@ namespace run {
 //   - After a crash of a changed server, no further server is changed (exit_watch.h).
 //   - A run that another run has taken over makes no further changes (leases.h).
 //   - If a check or a hook fails after its node has been fully changed, the node is not reverted.
-//   - The temporary node's files are removed when the run has finished.
+//   - Whatever the run has lent to the cluster is removed when it pauses or ends (provisions/).
 //   - The run pauses only between nodes, when the cluster is healthy. An immediate stop takes
 //     effect at once.
 //   - After kill -9 at any point, resume() with the same journal leads to the same result.
@@ -62,6 +62,7 @@ class Runner {
   base::Result<void> renew_baseline(const playbook::Step& step);
   base::Result<void> check_accepts_clients(const std::string& node) const;
   base::Result<void> check_config(const std::string& node) const;
+  void blame_edited_config(Failure& failure) const;
   base::Result<EarlyOutcome> repeat_verification();
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;

@@ -4,6 +4,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
+#include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
@@ -74,8 +75,9 @@ std::string subject_of(const RunState& state) {
     case playbook::ReleaseChange::none:
       break;
   }
-  const bool only_restarts = playbook::has_effect(state.steps, playbook::Effect::restarts_server) &&
-                             !playbook::operation_of(state.steps).applies_config_edits;
+  const bool only_restarts =
+      std::ranges::any_of(state.steps.list, &playbook::Step::restarts_member) &&
+      !playbook::operation_of(state.steps).applies_config_edits;
   return fmt::format("The {} of {}",
                      only_restarts ? "restart" : playbook::operation_of(state.steps).noun,
                      state.cluster);

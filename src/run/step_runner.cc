@@ -3,7 +3,6 @@
 
 #include "actions/jetstream/damaged_leaders.h"
 #include "actions/jetstream/replicas.h"
-#include "actions/keep_online.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -21,7 +20,7 @@
 #include "playbook/outage.h"
 #include "playbook/playbook.h"
 #include "playbook/turn.h"
-#include "run/approval.h"
+#include "run/action_call.h"
 #include "run/impact.h"
 
 #include <algorithm>
@@ -107,8 +106,7 @@ bool has_changed_member(const RunState& state) {
                              [](const auto& node) { return node.second > NodePhase::activated; });
 }
 
-// Keeps a member from being changed to a target that has failed its test, or has crashed since as the
-// temporary node.
+// Keeps a member from being changed to a target that has failed its test, or has crashed since.
 Result<void> check_target(actions::TargetTest* test,
                           actions::Context& context,
                           const RunState& state) {
@@ -144,79 +142,6 @@ Result<const actions::Action*> StepRunner::find_action(const playbook::Step& ste
   }
   return Error(ErrorCode::not_found, fmt::format("unknown action '{}'", step.action));
 }
-
-// The context of an action, and the services that it refers to.
-class StepRunner::ActionCall final : actions::RunServices {
- public:
-  ActionCall(StepRunner& runner, const playbook::Step& step, const std::stop_token& stop)
-      : context{.plan = runner.context_.plan,
-                .step = step,
-                .before = runner.recorder_.state().before,
-                .executors = runner.context_.executors,
-                .poller = runner.context_.poller,
-                .clock = runner.context_.clock,
-                .run = *this,
-                .stop = stop,
-                .run_id = runner.recorder_.run()},
-        runner_(runner) {
-    const auto& state = runner.recorder_.state();
-    context.temp_node_expected = state.has_temp_node();
-    context.has_node_failed = state.phase_of(step.node) == NodePhase::recovering;
-    context.is_on_trial = is_on_trial(state, step);
-    context.add_note = [&runner](const std::string& note) {
-      runner.attempt_.notes.push_back(note);
-    };
-    context.steps = &state.steps;
-    context.run_directory = runner.recorder_.directory();
-    context.scaled = state.scaled;
-    context.found = &state.findings;
-    context.canary = runner.context_.canary;
-  }
-
-  actions::Context context;
-
- private:
-  StepResult wait_until_safe_to_stop() override {
-    return runner_.wait_until_safe_to_stop(context.step, context.stop);
-  }
-
-  Result<void> expect_exit(const std::string& node) override {
-    return runner_.exits_.expect_exit(node);
-  }
-
-  bool may_have_unexpected_restart() override {
-    const auto& state = runner_.recorder_.state();
-    return !runner_.exits_.update(context.poller.cached()) || !state.exits.empty() ||
-           state.may_have_missed_exit;
-  }
-
-  void report_conditions(const std::vector<gates::ConditionResult>& results) override {
-    runner_.report_conditions(context.step, results, gates::main_cause(results).text);
-  }
-
-  void record_findings(const findings::Findings& found) override {
-    if (found.empty()) return;
-    if (const auto recorded = record(FindingsRecorded{found}); !recorded)
-      base::log::warn("{}", recorded.error().what);
-  }
-
-  Result<void> record_scaled(const actions::ScaledGroups& scaled) override {
-    TRY(runner_.recorder_.record({.data = ReplicasRecorded{scaled}}));
-    return runner_.guard_.before_effect(context.step);
-  }
-
-  Result<void> record_eviction_safety(bool is_safe, const std::string& text) override {
-    return record(EvictionSafetyChanged{is_safe}, text);
-  }
-
-  Result<void> record(EventData data, const std::string& text = {}) {
-    const auto& step = context.step;
-    return runner_.recorder_.record(
-        {.step = step.id, .node = step.node, .text = text, .data = std::move(data)});
-  }
-
-  StepRunner& runner_;
-};
 
 void StepRunner::report_progress(const playbook::Step& step,
                                  std::string text,
@@ -278,17 +203,19 @@ StepResult StepRunner::apply(const playbook::Step& step, const std::stop_token& 
   auto& context = call.context;
   if (guard_.deadline && step.type().is_best_effort() && !step.is_undo())
     context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinBestEffortTime);
-  TRY(check_target(context_.target_test, context, recorder_.state()));
+  if (const auto passed = check_target(context_.target_test, context, recorder_.state()); !passed) {
+    const bool is_verdict = !passed.error().risks.empty();
+    return Failure(passed.error(), is_verdict ? Evidence::target_rejected : Evidence::none);
+  }
   TRY(actions::avoid_damaged_leaders(context));
   if (TRY(action->probe(context)) == actions::ActionStatus::yes) {
     TRY(recorder_.record(
         {.step = step.id, .node = step.node, .text = "already applied", .data = StepSkipped{}}));
   } else {
-    const bool scales_in_turn = step.is_provision() && step.is_of_member();
-    if (step.type().effect == playbook::Effect::adds_replicas && scales_in_turn)
-      TRY(wait_for_other_nodes(step, {}, stop));
+    const bool is_provision_of_turn = step.is_provision() && step.is_of_member();
+    if (is_provision_of_turn && step.provides()) TRY(wait_for_other_nodes(step, {}, stop));
     auto applied = action->apply(context);
-    if (scales_in_turn) last_change_ = context_.clock.now();
+    if (is_provision_of_turn) last_change_ = context_.clock.now();
     attempt_.verdict = std::move(context.verdict);
     attempt_.started = context.started;
     return applied;
@@ -325,13 +252,12 @@ StepRunner::Check StepRunner::watch_started_server(const playbook::Step& step) {
   };
 }
 
-// The estimate does not hold if the temporary node has failed to give access for draining.
+// The estimate does not hold without access for draining.
 bool StepRunner::expects_short_outage(const std::string& node) const {
   const auto& steps = recorder_.state().steps;
   return playbook::is_outage_expected(steps.short_outages, node) &&
          (steps.short_outages.at(node) == playbook::kOutageNotEstimated ||
-          context_.poller.system() != nullptr ||
-          std::ranges::none_of(steps.list, playbook::is_access_only));
+          !has_no_planned_access(context_, recorder_.state()));
 }
 
 // Only the step's own gate has an `own_check`.
@@ -374,17 +300,17 @@ StepResult StepRunner::wait_at_gate(const playbook::Step& step,
   };
 
   StepResult passed;
-  const auto result = context_.wait_at_gate(
-      {.plan = plan,
-       .step = step,
-       .before = state.before,
-       .temp_node_expected =
-           state.has_temp_node() && !step.type().removes_temp_node() && !step.type().maintains_host,
-       .stop = stop,
-       .on_results = on_results,
-       .find_failure = [&] { return (passed = check()) ? "" : passed.failure().error.what; },
-       .last_change = last_change_,
-       .recovery = &recovery});
+  gates::GateRequest request{
+      .plan = plan,
+      .step = step,
+      .before = state.before,
+      .stop = stop,
+      .on_results = on_results,
+      .find_failure = [&] { return (passed = check()) ? "" : passed.failure().error.what; },
+      .last_change = last_change_,
+      .recovery = &recovery};
+  add_provisions(request, state);
+  const auto result = context_.wait_at_gate(request);
   platform::invalidate_cached_facts();
 
   if (passed) passed = result.status(*step.gate);
@@ -448,16 +374,6 @@ Result<void> StepRunner::resume_copies(const playbook::Step& step,
       context, {.failure = "the mirror or source has not resumed", .attempt = [&] {
                   return actions::restart_stalled_sources(context, streams);
                 }});
-}
-
-Result<void> StepRunner::scale_reset_groups(const playbook::Step& step,
-                                            const std::stop_token& stop) {
-  ActionCall call(*this, step, stop);
-  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
-  call.context.add_note = [&](const std::string& note) { report_progress(step, note); };
-  auto scaled = actions::scale_reset_groups(call.context);
-  last_change_ = context_.clock.now();
-  return scaled;
 }
 
 StepResult StepRunner::wait_for_other_nodes(const playbook::Step& step,
@@ -583,7 +499,7 @@ StepResult StepRunner::apply_and_wait(const playbook::Step& step, const std::sto
   attempt_ = {};
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
-  // Most servers have no stream to scale, which must not prolong their gates.
+  // Most servers need no provision of their own, which must not prolong their gates.
   if (step.type().outdates_samples() && !(step.is_provision() && step.is_of_member()))
     last_change_ = context_.clock.now();
   if (!applied) platform::invalidate_cached_facts();

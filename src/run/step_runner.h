@@ -80,9 +80,6 @@ class StepRunner {
                                    const actions::GroupKeys& streams,
                                    const std::stop_token& stop);
 
-  // Scales up the groups on the step's server whose replica count someone else has reset.
-  base::Result<void> scale_reset_groups(const playbook::Step& step, const std::stop_token& stop);
-
   // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 

@@ -222,8 +222,7 @@ Result<void> omit_moved_groups(Context& context, GroupKeys& keys) {
 // busy publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20
 // after 10 s.
 Result<void> wait_for_publishers(Context& context) {
-  const base::Wait wait{"waiting for publishers to retry unacked messages",
-                        std::chrono::seconds(10)};
+  const base::Wait wait{"waiting for publishers to retry unacked messages", kPublisherRetryTime};
   TRY(context.wait_until(wait, [] { return false; }));
   return {};
 }

@@ -36,8 +36,10 @@ base::Result<Failures> persist_replica_counts(Context& context,
                                               const GroupKeys& keys,
                                               base::nanoseconds timeout);
 
-// Waits ten seconds, long enough for most publishers to retry. Call it after scaling a stream down
-// and before scaling it back up.
+// Most publishers retry within this time.
+inline constexpr auto kPublisherRetryTime = std::chrono::seconds(10);
+
+// Waits for that long. Call it after scaling a stream down and before scaling it back up.
 base::Result<void> wait_for_publishers(Context& context);
 
 // Moves the leader of each group in `keys` back to the server that led it before scaling. Scaling

@@ -17,11 +17,6 @@ const ScaledGroup& owner_of(const ScaledGroups& scaled, const ScaledGroup& origi
   return stream == scaled.end() ? original : stream->second;
 }
 
-// Returns the end of the list for a step that is not in it, such as one of a rollback.
-auto position_of_step(const Context& context) {
-  return std::ranges::find(context.steps->list, context.step.id, &playbook::Step::id);
-}
-
 }  // namespace
 
 std::vector<cluster::ReplicationCandidate> candidates_of_step(
@@ -52,17 +47,12 @@ GroupKeys recorded_groups_of_step(const Context& context, const cluster::Snapsho
   return keys;
 }
 
-bool follows_restore(const Context& context) {
-  if (!context.step.is_of_member()) return false;
-  return std::any_of(context.steps->list.begin(), position_of_step(context), [&](const auto& step) {
-    return step.node == context.step.node && restores_replicas(step);
-  });
-}
-
 bool is_partial_restore(const Context& context) {
   if (!context.step.is_of_member()) return false;
   const auto end = context.steps->list.end();
-  const auto position = position_of_step(context);
+  // The steps of a rollback are not in the list.
+  const auto position =
+      std::ranges::find(context.steps->list, context.step.id, &playbook::Step::id);
   return position == end || std::any_of(std::next(position), end, restores_replicas);
 }
 

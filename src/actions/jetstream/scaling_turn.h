@@ -19,9 +19,6 @@ std::vector<cluster::ReplicationCandidate> candidates_of_step(
 // may have scaled them without verifying the new replicas.
 GroupKeys recorded_groups_of_step(const Context& context, const cluster::Snapshot& now);
 
-// Returns whether the run may just have scaled the server's streams down, as before a rollback.
-bool follows_restore(const Context& context);
-
 // Returns whether the step belongs to a server, and a later step restores whatever it leaves.
 bool is_partial_restore(const Context& context);
 

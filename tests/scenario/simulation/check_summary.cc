@@ -139,7 +139,11 @@ void Scenario::check_responses() {
     const auto end = std::find_if(at, events_.end(), [](auto& event) { return event.ending(); });
     if (failed == nullptr || end == events_.end()) continue;
     const auto reason = end->ending()->reason;
-    const bool has_step = std::any_of(at, end, std::mem_fn(&run::Event::is<run::StepStarted>));
+    // Every pause may remove what the run has lent to the cluster.
+    const bool has_step = std::any_of(at, end, [](const run::Event& event) {
+      return event.is<run::StepStarted>() && event.step != "recover/cluster/restore-replicas" &&
+             event.step != "recover/T/remove-temp-node";
+    });
     const bool has_recovery =
         std::any_of(at, end, std::mem_fn(&run::Event::is<run::RecoveryStarted>));
     const bool is_prevented = reason == run::Reason::interrupted ||

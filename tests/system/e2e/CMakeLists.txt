@@ -17,6 +17,12 @@ target_link_libraries(kill_sweep PRIVATE run actions cluster probe test_support 
 target_precompile_headers(kill_sweep REUSE_FROM standard_library)
 add_dependencies(kill_sweep natsctl brokers kill_at)
 
+# `make test-long SUITE=stops`
+add_executable(stop_sweep EXCLUDE_FROM_ALL sweep/stop_sweep.cc jetstream_client.cc kills.cc testbed.cc)
+target_link_libraries(stop_sweep PRIVATE run actions cluster probe test_support test_main doctest::doctest)
+target_precompile_headers(stop_sweep REUSE_FROM standard_library)
+add_dependencies(stop_sweep natsctl kill_at)
+
 # `make test-long SUITE=matrix`
 add_executable(release_matrix EXCLUDE_FROM_ALL matrix/matrix.cc matrix/trial.cc testbed.cc)
 target_link_libraries(release_matrix PRIVATE rehearsal test_support test_main doctest::doctest)

@@ -207,6 +207,26 @@ TEST_SUITE("architecture") {
     }
   }
 
+  TEST_CASE("the core of the runner knows no particular provision") {
+    const std::regex provision("temp_node|TempNode|scaled|scaling|_replicas|keep_online");
+    for (const std::string name : {"approval",
+                                   "deadline",
+                                   "execution",
+                                   "failure_policy",
+                                   "incident",
+                                   "incident_handler",
+                                   "next_steps",
+                                   "recovery",
+                                   "runner",
+                                   "step_runner"}) {
+      for (const auto* extension : {".h", ".cc"}) {
+        const auto text = text_of(path_of("run") / (name + extension));
+        REQUIRE_MESSAGE(!text.empty(), name);
+        CHECK_MESSAGE(!std::regex_search(text, provision), name, extension);
+      }
+    }
+  }
+
   TEST_CASE("the analysis of a cluster does no I/O") {
     for (const auto& file : sources(path_of("cluster"))) {
       if (file.parent_path().filename() == "io") continue;

@@ -99,7 +99,7 @@ TEST_CASE("a pause request stops between two nodes and exits with 4") {
   CHECK(fixture.upgrade().reason == Reason::paused);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["B"].starts.empty());
-  CHECK(fixture.servers["C"].running);
+  CHECK_FALSE(fixture.servers["C"].running);
   fixture.options.pending_request = nullptr;
   CHECK(fixture.resume().reason == Reason::succeeded);
 }

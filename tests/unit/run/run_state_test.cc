@@ -3,6 +3,7 @@
 
 #include "run/baseline.h"
 #include "run/next_steps.h"
+#include "run/provisions/demand.h"
 
 #include <doctest/doctest.h>
 
@@ -85,15 +86,19 @@ TEST_SUITE_BEGIN("run: state");
 TEST_CASE("a resumed run restores the replica counts again if some were left") {
   for (const bool is_left : {false, true}) {
     playbook::Steps steps;
-    steps.list = {EventBuilder::step("cluster/restore", "restore-replicas", "")};
+    steps.list = {EventBuilder::step("cluster/restore", "restore-replicas", ""),
+                  EventBuilder::step("cluster/verify", "verify", "")};
     run::ReplicasRecorded replicas;
     if (is_left) replicas.scaled["APP/LOGS"] = {};
     EventBuilder events;
     events.add_event({.data = run::RunStarted{.steps = steps}});
     events.add_event({.data = replicas}).done("cluster/restore");
-    CHECK(events.state().remaining_steps().empty());
+    CHECK(events.state().attempted_removals.contains("restore-replicas"));
     events.add_event({.data = run::RunResumed{}});
-    CHECK(events.state().remaining_steps().size() == (is_left ? 1 : 0));
+    CHECK(events.state().attempted_removals.empty());
+    CHECK(run::demand_of(events.state(), {.next = &steps.list.back()}).extra_replicas.need ==
+          run::Need::unwanted);
+    CHECK(run::undo_steps(events.state()).size() == (is_left ? 1 : 0));
   }
 }
 
