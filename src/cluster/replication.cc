@@ -47,14 +47,27 @@ bool would_lose_data(const RaftGroupView& group, const RaftGroups& groups) {
   return false;
 }
 
+// Returns the members whose groups the run may have to scale. They include those that --only leaves
+// for later, if the versions will rule out scaling by then.
+std::set<std::string> find_covered_members(const plan::Plan& plan, const Snapshot& now) {
+  const bool is_last_chance = !find_obstacle_of_mix(now, {plan.release.version}).empty();
+  std::set<std::string> members;
+  for (const auto& node : plan.nodes) {
+    const auto* sample = now.find(node.name);
+    const bool is_outdated =
+        sample != nullptr && sample->varz && sample->varz->version != plan.release.version;
+    if (plan.is_selected(node.name) || (is_last_chance && is_outdated)) members.insert(node.name);
+  }
+  return members;
+}
+
 bool is_selected(const plan::Plan& plan,
                  const RaftGroupView& group,
                  const RaftGroups& groups,
-                 const plan::ShortOutages& outages) {
-  const bool is_on_member =
-      std::any_of(group.replicas.begin(), group.replicas.end(), [&](const GroupReplica& replica) {
-        return plan.is_selected(replica.node);
-      });
+                 const plan::ShortOutages& outages,
+                 const std::set<std::string>& members) {
+  const bool is_on_member = std::ranges::any_of(
+      group.replicas, [&](const GroupReplica& replica) { return members.contains(replica.node); });
   if (!is_on_member || is_known_unhealthy(plan, group)) return false;
   if (const auto& selected = plan.policy.jetstream.keep_online)
     return plan::matches_asset(*selected, group.account, group.stream, group.consumer);
@@ -69,8 +82,9 @@ bool is_selected(const plan::Plan& plan,
 bool can_do_without_scaling(const plan::Plan& plan,
                             const RaftGroupView& group,
                             const plan::ShortOutages& outages) {
+  const auto& node = group.replicas.front().node;
   return !plan.policy.jetstream.keep_online && group.storage() == Storage::one_disk &&
-         outages.contains(group.replicas.front().node);
+         (outages.contains(node) || !plan.is_selected(node));
 }
 
 std::string check_size(const plan::Plan& plan, const RaftGroupView& group) {
@@ -178,6 +192,7 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
     if (has_too_few_replicas(group)) order.push_back(&group);
   }
 
+  const auto members = find_covered_members(plan, now);
   const auto select_in_order = [&] {
     Placement placement(plan, now, context.group_limits);
     ScalingBudget budget(plan, groups, context.scaled);
@@ -185,8 +200,9 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
     std::set<std::string> kept_online;
     for (const auto* group : order) {
       ReplicationCandidate candidate{group->key(), *group};
-      if (is_scaled_with_stream(*group) ? !kept_online.contains(group->stream_key())
-                                        : !is_selected(plan, *group, groups, context.short_outages))
+      if (is_scaled_with_stream(*group)
+              ? !kept_online.contains(group->stream_key())
+              : !is_selected(plan, *group, groups, context.short_outages, members))
         continue;
       candidate.obstacle = find_obstacle(*group, placement, budget);
       if (candidate.obstacle.empty()) kept_online.insert(candidate.key);

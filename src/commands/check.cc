@@ -44,7 +44,7 @@ int with_review(const Settings& settings,
       unfinished.obstacle.empty() ? review_recovery_restart(*session, *playbook) : std::nullopt;
   auto review =
       recovery_restart ? *recovery_restart : review_cluster(*session, *playbook, unfinished);
-  findings::append(review.findings, check_deadline(review, options.deadline));
+  findings::append(review.findings, check_pauses(review, options));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(*session, review)) return exit_code;
 

@@ -353,6 +353,27 @@ void omit_temp_node_that_cannot_run(Review& review,
     review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
 }
 
+// Adds what would block the servers that --only leaves for later, so that an upgrade that cannot be
+// finished does not begin (I24).
+void add_findings_of_rest(Review& review,
+                          const Session& session,
+                          const playbook::Playbook& playbook,
+                          const plan::ClusterView& view) {
+  if (servers_left_behind(review).empty()) return;
+  auto whole = review;
+  whole.plan.only.clear();
+  check_steps(whole, session, playbook, view);
+  for (auto& finding : whole.findings) {
+    if (finding.severity == findings::Severity::note ||
+        std::ranges::contains(findings::with_id(review.findings, finding.id),
+                              finding.subject,
+                              &findings::Finding::subject))
+      continue;
+    finding.what += " This concerns the servers that --only leaves for later.";
+    review.findings.push_back(std::move(finding));
+  }
+}
+
 // This function and the following ones return 0 to continue, or an exit code.
 int show_rehearsal(const Settings& settings, const RehearsalResult& result) {
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
@@ -470,6 +491,7 @@ Review review_cluster(const Session& session,
 
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
+  add_findings_of_rest(review, session, playbook, view);
   add_findings_of_path(review);
   findings::append(review.findings, check_partial_upgrade(review));
   findings::append(review.findings, check_rollback_run(session, review));

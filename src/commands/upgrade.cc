@@ -291,7 +291,7 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
 
     // Plan and check.
     auto review = review_cluster(session, *playbook, unfinished);
-    findings::append(review.findings, check_deadline(review, options.deadline));
+    findings::append(review.findings, check_pauses(review, options));
     // Nothing blocked the attempt with the temporary node.
     for (auto& finding : review.findings) {
       if (!prompt.network_advice.empty() && findings::blocks(finding, review.plan.policy.accept))

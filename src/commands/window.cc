@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/window.h"
 
+#include "base/first_few.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "cluster/scaling_facts.h"
+#include "commands/partial_upgrade.h"
+#include "commands/run_controls.h"
 #include "commands/time_zone.h"
 #include "output/overview.h"
 #include "playbook/render.h"
@@ -29,6 +33,19 @@ const findings::Kind kDeadlineTooShort(
          "An upgrade through intermediate versions waits three minutes after reaching 2.11, and "
          "again after reaching 2.12, so that the servers can compact their Raft logs. At the "
          "deadline, the upgrade pauses at a safe point, and `natsctl resume` continues it."});
+
+const findings::Kind kPauseKeepsReplicas(
+    {.id = "pause-keeps-replicas",
+     .severity = findings::Severity::risk,
+     .why = "Until the last server is upgraded, a request to create such a stream again fails "
+            "(error 10058).",
+     .explanation =
+         "natsctl scales some streams to three replicas for the run, and normally scales them down "
+         "whenever it pauses or waits. Some versions cannot do that safely in one cluster, so the "
+         "replicas then stay until all servers run the same version. A service that creates its "
+         "stream at startup cannot start in that time, unless it uses a request to create or "
+         "update the stream.\n\nnatsctl reports this for --only, --approve, --hold-while, and a "
+         "--deadline that is less than twice the estimated duration plus ten minutes away."});
 
 std::tm to_local_time(base::WallTime time) {
   const std::time_t seconds =
@@ -93,6 +110,50 @@ ServersInWindow count_servers_in_window(const Review& review, base::nanoseconds 
   return {static_cast<std::size_t>(std::ranges::count_if(turns, fits)), turns.size()};
 }
 
+findings::Findings check_deadline(const Review& review, const std::string& deadline) {
+  const auto left = time_left_until(deadline);
+  const auto needed = time_of_whole_path(review);
+  if (!left || review.path.pauses == base::nanoseconds() || needed <= *left) return {};
+  return {kDeadlineTooShort.at({},
+                               fmt::format("The upgrade takes about {}, but the deadline is in {}.",
+                                           playbook::format_estimate(needed),
+                                           playbook::format_estimate(*left)),
+                               "Set a later --deadline.")};
+}
+
+// Returns the option that may pause the upgrade between two servers, or an empty string.
+std::string find_pausing_option(const Review& review, const RunOptions& options) {
+  constexpr auto kMargin = std::chrono::minutes(10);  // for a server that is slow
+  if (!servers_left_behind(review).empty()) return "--only";
+  if (playbook::members_of(review.preview.steps).size() < 2 && review.path.releases.size() == 1)
+    return {};
+  const auto controls = controls_from(options, options.inherited);
+  if (controls.approve != run::Approve::never) return "--approve";
+  if (!controls.hold_while.empty()) return "--hold-while";
+  const auto left = time_left_until(options.deadline);
+  return left && *left < 2 * time_of_whole_path(review) + kMargin ? "--deadline" : "";
+}
+
+findings::Findings check_replicas_in_pause(const Review& review, const RunOptions& options) {
+  constexpr std::size_t kMaxNames = 3;
+  const auto& names = review.preview.forecast.replication.names;
+  const auto option = names.empty() ? "" : find_pausing_option(review, options);
+  if (option.empty()) return {};
+  const auto path = versions_of(review.path);
+  auto obstacle = cluster::find_obstacle_of_mix(review.now, {path.front()});
+  for (std::size_t hop = 1; hop < path.size() && obstacle.empty(); ++hop)
+    obstacle = cluster::find_obstacle_of_mix({}, {path[hop - 1], path[hop]});
+  if (obstacle.empty()) return {};
+  return {kPauseKeepsReplicas.at(
+      {},
+      fmt::format("If {} pauses the upgrade, {} will keep three replicas: {}.",
+                  option,
+                  base::first_few(names, kMaxNames),
+                  obstacle),
+      option == "--deadline" ? "Set a later --deadline."
+                             : "Upgrade without " + option + ", or keep the pause short.")};
+}
+
 }  // namespace
 
 base::Result<std::string> read_deadline(const std::string& text) {
@@ -150,15 +211,10 @@ base::Json window_json(const Review& review, const std::string& deadline) {
        {"path_fits", time_of_whole_path(review) <= *left}});
 }
 
-findings::Findings check_deadline(const Review& review, const std::string& deadline) {
-  const auto left = time_left_until(deadline);
-  const auto needed = time_of_whole_path(review);
-  if (!left || review.path.pauses == base::nanoseconds() || needed <= *left) return {};
-  return {kDeadlineTooShort.at({},
-                               fmt::format("The upgrade takes about {}, but the deadline is in {}.",
-                                           playbook::format_estimate(needed),
-                                           playbook::format_estimate(*left)),
-                               "Set a later --deadline.")};
+findings::Findings check_pauses(const Review& review, const RunOptions& options) {
+  auto found = check_deadline(review, options.deadline);
+  findings::append(found, check_replicas_in_pause(review, options));
+  return found;
 }
 
 }  // namespace commands

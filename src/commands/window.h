@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "commands/execute_run.h"
 #include "commands/review.h"
 
 #include <optional>
@@ -26,7 +27,8 @@ std::string overview_of_window(const Review& review,
                                const output::Terminal& terminal);
 base::Json window_json(const Review& review, const std::string& deadline);
 
-// Returns a risk if the upgrade would pause on an intermediate version.
-findings::Findings check_deadline(const Review& review, const std::string& deadline);
+// Returns the risks of the pauses that the options or --only plan for: one on an intermediate version,
+// and one during which streams keep their extra replicas.
+findings::Findings check_pauses(const Review& review, const RunOptions& options);
 
 }  // namespace commands
