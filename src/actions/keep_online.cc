@@ -15,6 +15,7 @@
 #include "cluster/scaling_budget.h"
 #include "cluster/scaling_facts.h"
 #include "config/group_limits.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <map>
@@ -184,6 +185,26 @@ std::vector<cluster::ReplicationCandidate> find_candidates(const Context& contex
   return cluster::replication_candidates(context.plan, now, context.before, known);
 }
 
+// Returns the follower of each R2 group in `keys`, and of their consumers, if it has to lead once so that
+// the third replica learns of its peers. An election without a preferred leader could choose that
+// replica.
+cluster::LeaderMoves find_followers_to_elect(const cluster::Snapshot& now, const GroupKeys& keys) {
+  const auto versions = cluster::scaling_in(now).running;
+  cluster::LeaderMoves followers;
+  if (!rules::Behavior("third-replica-counts-two").is_in_any(versions) ||
+      rules::Behavior("preferred-leader").is_missing_in_any(versions))
+    return followers;
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    if (group.expected_replicas() != 2 ||
+        !(keys.contains(key) || keys.contains(group.stream_key())))
+      continue;
+    for (const auto& replica : group.replicas) {
+      if (&replica != group.leader()) followers[key] = replica.node;
+    }
+  }
+  return followers;
+}
+
 // Scales groups that are recorded in context.scaled, and verifies their new replicas.
 Result<Failures> scale_recorded(Context& context,
                                 const GroupKeys& keys,
@@ -194,9 +215,13 @@ Result<Failures> scale_recorded(Context& context,
     (context.scaled.at(key).group.consumer.empty() ? streams : consumers).insert(key);
 
   const auto timeout = copy_timeout(context, total);
+  auto followers = find_followers_to_elect(context.poller.cached(), keys);
   auto failures = TRY(scale_groups(context, streams, timeout));
   failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
+  std::erase_if(followers, [&](const auto& move) { return failures.contains(move.first); });
+  note_failures(
+      context, "the new replica may miss a peer", TRY(transfer_leaders(context, followers)));
   failures.merge(TRY(persist_scale_up(context, without_failed(context, keys, failures))));
   failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
 

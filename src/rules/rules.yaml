@@ -118,6 +118,9 @@ behaviors:
   health-check-resets-replicas: ">=2.9.17 <2.11.5"
   # Meta group snapshots omit the consumers of a stream that was updated. Source: PR 7939.
   snapshots-omit-consumers: "=2.12.5"
+  # The replica that is added to an R2 group takes it for a group of two, until the next leader announces its peers. As that leader, it
+  # makes the others drop a peer. Source: server/raft.go, processPeerState; seen with 2.10.27, 2.12.15, 2.14.5 and 2.14.11, not with 2.15.4.
+  third-replica-counts-two: "<2.15"
   # A server understands the "desired state" of a move or of scaling, or also initiates it. Source: ADR-62.
   reads-desired-state: ">=2.14.7"
   scales-by-desired-state: ">=2.15"
