@@ -126,7 +126,8 @@ Completions complete_option_value(CLI::Option& option, const TypedWords& typed) 
       found.descriptions[std::string(playbook.name)] = "built-in playbook";
   } else if (name == "RUN" || (name == "CLUSTER" && typed.command->get_name() == "rollback")) {
     const run::RunStore store(typed.state_directory);
-    for (const auto& id : run::check_state_owner(store) ? store.runs() : std::vector<std::string>())
+    for (const auto& id :
+         run::check_state_owner(store) ? store.paths() : std::vector<std::string>())
       found.descriptions[id];
   } else if (name == "ID" || name == "--accept") {
     for (const auto& kind : commands::finding_catalog()) {

@@ -25,6 +25,7 @@ const findings::Kind kMessagesSkipped(
 namespace {
 
 constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end of a step
+constexpr auto kMinDelay = std::chrono::seconds(3);
 constexpr int kMinAdvances = 4;
 constexpr int kMinMissedAdvances = 10;
 
@@ -90,7 +91,6 @@ bool FlowTracker::Flow::is_steady() const {
 // Returns the duration of an unusual backlog. A delay is informational, so it needs less evidence
 // than a stall.
 base::nanoseconds FlowTracker::Flow::delay() const {
-  constexpr auto kMinDelay = std::chrono::seconds(3);
   constexpr int kMinSamples = 3;
   const bool is_unusual = backlog_since && seen - *backlog_since >= kMinDelay &&
                           advances >= kMinSamples && has_missed(kMinSamples, *backlog_since);
@@ -100,6 +100,12 @@ base::nanoseconds FlowTracker::Flow::delay() const {
 void FlowTracker::update_delays(const Snapshot& now) {
   delays_.stalled.clear();
   for (auto& [key, flow] : flows_) {
+    // The usual pace, which shows that such a pause was unusual, is known only afterwards.
+    if (follows_kill_ && flow.first_backlog >= kMinDelay && flow.first_backlog > delays_.longest &&
+        flow.has_missed(kMinAdvances, flow.seen - flow.first_backlog)) {
+      delays_.longest = flow.first_backlog;
+      delays_.longest_of = path_of(key);
+    }
     const auto delay = flow.delay();
     if (delay == base::nanoseconds()) continue;
     flow.has_exited |= flow.has_no_requests && has_client_exited(now, flow.last_delivery);
@@ -134,6 +140,14 @@ void FlowTracker::remember_work(const Baseline& before, std::set<std::string> st
   if (first == before.end() || !first->second.jetstream) return;
   for (const auto& [key, consumer] : first->second.jetstream->consumers)
     floors_before_[key] = consumer.ack_floor;
+}
+
+void FlowTracker::continue_measuring(const Outages& earlier,
+                                     base::nanoseconds gap,
+                                     bool was_killed) {
+  const std::lock_guard lock(mutex_);
+  outages_.continue_outages(earlier.offline_for, gap);
+  follows_kill_ = was_killed;
 }
 
 Outages FlowTracker::outages() const {
@@ -182,8 +196,11 @@ void FlowTracker::update(Flow& flow, const RaftGroupView& group) const {
   flow.has_no_requests = consumer && !has_request(*consumer) && consumer->num_ack_pending == 0;
   const bool has_backlog = !has_advanced && leader->consumer && leader->consumer->num_pending > 0 &&
                            !leader->consumer->paused;
+  if (has_advanced && flow.advances == 0 && flow.backlog_since)
+    flow.first_backlog = time - *flow.backlog_since;
+  const auto since = flow.seen == base::Time() ? time : flow.seen;
   flow.backlog_since =
-      has_backlog ? std::optional(flow.backlog_since.value_or(flow.seen)) : std::nullopt;
+      has_backlog ? std::optional(flow.backlog_since.value_or(since)) : std::nullopt;
   if (!has_advanced) return note_silence(flow, time);
 
   if (flow.advances++ == 0) flow.first_advance = time;

@@ -82,6 +82,10 @@ class FlowTracker {
   // `stuck` has the paths of the work that has paused the run.
   void remember_work(const Baseline& before, std::set<std::string> stuck);
 
+  // For a resumed run; see OutageMeter::continue_outages(). If the earlier process `was_killed`, its
+  // step may have paused the consumers that have a backlog in the first snapshot.
+  void continue_measuring(const Outages& earlier, base::nanoseconds gap, bool was_killed);
+
   // Processes a snapshot; call it after every poll.
   void observe(const Snapshot& now, base::Time time);
 
@@ -137,6 +141,7 @@ class FlowTracker {
     bool is_reported = false;      // by any server, in the latest snapshot
     bool has_leader = false;       // likewise
     base::nanoseconds longest_break{};  // longest gap after which the client resumed pulling
+    base::nanoseconds first_backlog{};  // its age when the first advance was seen
 
     // Returns whether enough time has passed after `since` for the counter to advance `count` times
     // at its usual rate.
@@ -163,6 +168,7 @@ class FlowTracker {
   ConsumerDelays delays_;
   std::vector<std::string> news_;
   OutageMeter outages_;
+  bool follows_kill_ = false;
   std::map<std::string, std::uint64_t> floors_before_;  // of a resumed run, by key
   std::set<std::string> stuck_before_;                  // likewise, by path
 };

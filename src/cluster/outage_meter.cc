@@ -15,6 +15,7 @@ namespace {
 constexpr auto kMaxShortOutage = std::chrono::seconds(5);
 // The samples without a leader span less than the outage, by up to an interval at each end.
 constexpr auto kMaxShortElection = kMaxShortOutage - std::chrono::seconds(2);
+constexpr auto kMaxSampleAge = std::chrono::seconds(2);
 
 // Returns the nodes without which a stream or durable consumer is offline.
 std::set<std::string> find_indispensable_nodes(const RaftGroups& groups) {
@@ -73,10 +74,31 @@ bool OutageMeter::has_missing_stream(const std::string& node) const {
   });
 }
 
+// An outage that has ended while nobody was watching lasted until its server started, if it did.
+void OutageMeter::take_up_outage(const std::string& node, const Sample& sample, bool is_healthy) {
+  const auto earlier = earlier_.extract(node);
+  if (earlier.empty()) return;
+  const auto duration = earlier.mapped() + gap_;
+  if (!is_healthy) {
+    last_healthy_[node] = {.server_id = {},
+                           .taken = sample.taken - duration,
+                           .is_indispensable = true,
+                           .unobserved = outages_.unobserved,
+                           .has_been_offline = true};
+  } else if (const auto uptime = sample.varz->now - sample.varz->start;
+             uptime < gap_ + kMaxSampleAge) {
+    outages_.longest = std::max<base::nanoseconds>(outages_.longest, duration - uptime);
+  } else {
+    outages_.began_earlier = true;
+  }
+}
+
 void OutageMeter::update_outages(const Snapshot& now) {
   outages_.is_ongoing = false;
+  outages_.offline_for.clear();
   for (const auto& [node, sample] : now.nodes) {
     const bool is_healthy = sample.varz && sample.healthz && sample.healthz->ok();
+    if (sample.taken != base::Time()) take_up_outage(node, sample, is_healthy);
     if (const auto at = last_healthy_.find(node);
         !is_healthy && sample.varz && at != last_healthy_.end() &&
         at->second.server_id == sample.varz->server_id && serves_in_lame_duck_mode(now, node)) {
@@ -100,6 +122,7 @@ void OutageMeter::update_outages(const Snapshot& now) {
       last.has_been_offline |= is_down || (sample.varz && last.server_id != sample.varz->server_id);
       if (last.is_indispensable && last.has_been_offline) {
         outages_.is_ongoing |= is_down;
+        if (is_down) outages_.offline_for[node] = gap;
         if (is_down || is_healthy)
           outages_.longest = std::max<base::nanoseconds>(outages_.longest, gap);
       } else if ((last.is_indispensable || last.leads_stream) && last.has_been_silent &&
@@ -125,6 +148,12 @@ void OutageMeter::remember_streams(const Baseline& before) {
       if (stream.storage != Storage::replicated) hosts_before_[key] = stream.leader;
     }
   }
+}
+
+void OutageMeter::continue_outages(std::map<std::string, base::nanoseconds> offline_for,
+                                   base::nanoseconds gap) {
+  earlier_ = std::move(offline_for);
+  gap_ = gap;
 }
 
 Outages OutageMeter::outages() const {

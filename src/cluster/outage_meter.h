@@ -18,6 +18,10 @@ class OutageMeter {
   // Takes note of the streams with one replica, which no server reports while theirs is down.
   void remember_streams(const Baseline& before);
 
+  // Continues the outages that an earlier process last saw `gap` ago (Outages::offline_for).
+  void continue_outages(std::map<std::string, base::nanoseconds> offline_for,
+                        base::nanoseconds gap);
+
   void forget_stream(const std::string& key) { hosts_before_.erase(key); }
 
   // Notes for how long the samples have shown the stream without a leader.
@@ -41,6 +45,7 @@ class OutageMeter {
 
   void update_unobserved(const Snapshot& now, base::Time time);
   bool has_missing_stream(const std::string& node) const;
+  void take_up_outage(const std::string& node, const Sample& sample, bool is_healthy);
   void update_outages(const Snapshot& now);
 
   std::shared_ptr<const RaftGroups> groups_;
@@ -48,6 +53,8 @@ class OutageMeter {
   std::set<std::string> leaders_;                      // of streams, likewise
   std::map<std::string, std::string> hosts_before_;    // of the streams with one replica, by key
   std::map<std::string, HealthySample> last_healthy_;  // by node
+  std::map<std::string, base::nanoseconds> earlier_;   // outages to continue, by node
+  base::nanoseconds gap_{};                            // since they were measured
   Outages outages_;
   std::optional<base::Time> last_response_;  // from any server
   base::nanoseconds silence_{};              // since then

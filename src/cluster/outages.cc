@@ -7,7 +7,8 @@ namespace cluster {
 
 void Outages::merge(const Outages& earlier) {
   longest = std::max(longest, earlier.longest);
-  began_earlier |= earlier.began_earlier || earlier.is_ongoing;
+  // With `offline_for`, the later command has continued the measurement.
+  began_earlier |= earlier.began_earlier || (earlier.is_ongoing && earlier.offline_for.empty());
   unobserved += earlier.unobserved;
   if (earlier.longest_leaderless > longest_leaderless) {
     longest_leaderless = earlier.longest_leaderless;

@@ -3,6 +3,7 @@
 
 #include "base/units.h"
 
+#include <map>
 #include <string>
 
 namespace cluster {
@@ -14,7 +15,7 @@ struct Outages {
   // excludes `unobserved`.
   base::nanoseconds longest{};
   bool is_ongoing = false;     // such a server is still out of service
-  bool began_earlier = false;  // one was already out of service in its first sample
+  bool began_earlier = false;  // one was out of service for an unknown time before its first sample
   // The longest time for which a replicated stream had no leader, if that exceeded a normal election.
   base::nanoseconds longest_leaderless{};
   std::string leaderless_stream = {};
@@ -23,9 +24,12 @@ struct Outages {
   // respond, and then continued. It may have been frozen, or merely out of natsctl's reach.
   base::nanoseconds longest_silence{};
   std::string silent_server = {};
+  std::map<std::string, base::nanoseconds> offline_for = {};  // the ongoing outages, by server
 
   // Includes what an earlier command of the same run has measured.
   void merge(const Outages& earlier);
+
+  bool operator==(const Outages&) const = default;
 };
 
 }  // namespace cluster

@@ -6,6 +6,7 @@
 #include "checks/config_checks.h"
 #include "checks/later_changes.h"
 #include "commands/acceptance.h"
+#include "commands/between_hops.h"
 #include "commands/check.h"
 #include "commands/execute_run.h"
 #include "commands/monitoring_proxy.h"
@@ -20,7 +21,7 @@
 #include "plan/plan_reader.h"
 #include "playbook/operation_type.h"
 #include "run/control_request.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "run/recovery_options.h"
 #include "run/rollback_checks.h"
 #include "run/run_state.h"
@@ -36,7 +37,7 @@ namespace {
 // Returns the newest run, or the run that it left paused if the newest run has finished.
 base::Result<std::string> find_default_run(const run::RunStore& store) {
   auto found = TRY(store.find({}));
-  const auto events = run::load_journal(store.journal_of(found));
+  const auto events = run::load_path(store.journal_of(found));
   const auto state = events ? run::fold(*events) : run::RunState();
   if (state.phase != run::Phase::finished || !state.paused_run) return found;
   return store.find(state.paused_run->run);
@@ -78,7 +79,8 @@ ReopenedRun reopen_run(const Settings& settings, const run::RunState& state) {
 int send_and_confirm(const run::RunStore& store,
                      const run::RunState& state,
                      run::ControlRequest request) {
-  const auto& run = state.run;
+  const auto run = run::path_id_of(state.run);
+  const auto* next = state.path.is_between_hops ? "hop" : "node";
   if (auto sent = run::send_request(store, run, request, base::user_at_host()); !sent) {
     const bool is_refused = sent.error().code == base::ErrorCode::refused;
     return output::fail(sent.error(), is_refused ? run::kUsageError : run::kInternalError);
@@ -86,12 +88,13 @@ int send_and_confirm(const run::RunStore& store,
 
   switch (request) {
     case run::ControlRequest::pause:
-      output::print_line(fmt::format("run {} will pause before the next node; resume it with: {}",
+      output::print_line(fmt::format("run {} will pause before the next {}; resume it with: {}",
                                      run,
+                                     next,
                                      run::command_line(state.state_dir, {"resume", run})));
       break;
     case run::ControlRequest::abort:
-      output::print_line(fmt::format("run {} will abort before the next node", run));
+      output::print_line(fmt::format("run {} will abort before the next {}", run, next));
       break;
     case run::ControlRequest::rollback:
       output::print_line(fmt::format(
@@ -108,7 +111,8 @@ int send_and_confirm(const run::RunStore& store,
 int answer_waiting_run(const Settings& settings,
                        const run::RunState& state,
                        const RunOptions& options) {
-  const auto pause = run::command_line(state.state_dir, {"pause", state.run});
+  const auto run = run::path_id_of(state.run);
+  const auto pause = run::command_line(state.state_dir, {"pause", run});
   const bool has_settings = !options.approve.empty() || !options.hold_while.empty() ||
                             !options.notify_file.empty() || !options.deadline.empty();
   if (state.question && !has_settings)
@@ -118,7 +122,7 @@ int answer_waiting_run(const Settings& settings,
       run::Reason::locked,
       fmt::format(
           "run {} is still active. {}\nTo resume it with different options, pause it first: {}",
-          state.run,
+          run,
           run::describe_wait(state),
           pause));
 }
@@ -205,13 +209,21 @@ std::optional<PlanSource> find_new_undo_run(const Settings& settings,
   return source;
 }
 
+// Each rollback of a path undoes one hop: the last one that is still in effect.
+const run::RunState& find_hop_to_roll_back(const run::RunState& state) {
+  const auto* reached = run::last_reached_hop(state);
+  const bool has_no_effect = state.phase == run::Phase::finished && state.undo.empty() &&
+                             run::assess_rollback(state, {}) == run::Rollback::nothing_to_undo;
+  return has_no_effect && reached != nullptr ? *reached : state;
+}
+
 }  // namespace
 
 int resume_run(const Settings& settings, const ControlOptions& options) {
   const auto store = settings.store();
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
-  const auto events = run::load_journal(store.journal_of(*run));
+  const auto events = run::load_path(store.journal_of(*run));
   if (!events) return fail_to_read(settings, events.error());
   const auto state = run::fold(*events);
 
@@ -227,14 +239,13 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
 
   const auto run_options = with_site(settings, options.run_options);
   if (!run_options) return run::kUsageError;
-  if (has_next_hop(settings, state)) {
-    return follow_path(
-        settings, {.reason = run::Reason::succeeded, .run = *run, .events = *events}, *run_options);
-  }
-  if (state.phase == run::Phase::finished) {
-    return output::fail(settings.output,
-                        state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
-                        fmt::format("run {} has already finished: {}", *run, state.message));
+  if (has_next_hop(settings, state)) return resume_path(settings, *run, *run_options);
+  if (!run::can_resume(state)) {
+    const bool has_succeeded = run::result_of(state) == run::Reason::succeeded;
+    return output::fail(
+        settings.output,
+        has_succeeded ? run::Reason::succeeded : run::Reason::usage_error,
+        fmt::format("run {} has already finished: {}", *run, run::message_of(state)));
   }
 
   auto reopened = reopen_run(settings, state);
@@ -248,7 +259,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
     MonitoringProxy proxy(session);
     if (const int exit_code = store.is_active(*run) ? run::kSuccess : proxy.open(true))
       return exit_code;
-    summary = proxy.after(resume(session, *run, *run_options));
+    summary = proxy.after(resume(session, state.run, *run_options));
   }
   return follow_path(settings, std::move(summary), *run_options);
 }
@@ -259,18 +270,21 @@ int send_or_execute(const Settings& settings,
   const auto store = settings.store();
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
-  const auto events = run::load_journal(store.journal_of(*run));
+  const auto events = run::load_path(store.journal_of(*run));
   if (!events) return fail_to_read(settings, events.error());
-  const auto state = run::fold(*events);
+  const auto whole = run::fold(*events);
 
   const bool is_running = store.is_active(*run);
   const bool is_rollback = request == run::ControlRequest::rollback;
+  const auto& state = is_rollback && !is_running ? find_hop_to_roll_back(whole) : whole;
   if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
     return undo_operation(settings, state, options);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
+  if (state.path.is_between_hops && !is_rollback)
+    return abort_idle_path(settings, *run, options.run_options);
 
   auto reopened = reopen_run(settings, state);
   if (!reopened.target) return reopened.exit_code;
@@ -294,7 +308,7 @@ int send_or_execute(const Settings& settings,
   if (is_running && store.is_active(*run)) return send_and_confirm(store, state, request);
   // Needed only if the temporary node was removed.
   if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
-  return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
+  return proxy.after(handle_idle_run(session, state.run, request, options.run_options)).exit_code();
 }
 
 }  // namespace commands

@@ -5,7 +5,6 @@
 #include "actions/clients/reconnects.h"
 #include "base/build_info.h"
 #include "base/digest.h"
-#include "base/environment.h"
 #include "base/host_name.h"
 #include "base/log.h"
 #include "base/searchable_directory.h"
@@ -14,9 +13,11 @@
 #include "base/wait.h"
 #include "checks/auth_failures.h"
 #include "checks/outdated_servers.h"
+#include "commands/between_hops.h"
 #include "commands/edit_configs.h"
 #include "commands/release_path.h"
 #include "commands/run_controls.h"
+#include "commands/run_report.h"
 #include "commands/stop_conditions.h"
 #include "commands/traffic.h"
 #include "commands/unfinished_run.h"
@@ -24,7 +25,6 @@
 #include "commands/window.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
-#include "output/run_summary.h"
 #include "output/run_view.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
@@ -33,9 +33,9 @@
 #include "run/cluster_sampler.h"
 #include "run/consumer_recovery.h"
 #include "run/control_request.h"
+#include "run/path_reader.h"
 #include "run/rollback_checks.h"
 #include "run/runner.h"
-#include "web/document.h"
 
 #include <algorithm>
 #include <array>
@@ -80,7 +80,8 @@ run::RunStarted first_event(const Session& session,
                           .predecessor = new_run.predecessor,
                           .paused_run = new_run.paused_run,
                           .is_rollback = session.settings.command == run::kRollbackCommand &&
-                                         new_run.command == run::kUpgrade};
+                                         new_run.command == run::kUpgrade,
+                          .next_releases = new_run.next_releases};
   for (const auto& node : plan.nodes)
     started.servers.push_back(node.name);
   for (const auto& [step, duration] : new_run.forecast.durations)
@@ -94,13 +95,13 @@ struct ActiveRun {
   std::optional<run::StateLock> lock;
   std::string holder;  // of the state lock
   std::string run;
-  bool has_report = false;  // an up-to-date one
+  std::optional<HeldPath> path = {};  // kept after the run has stopped if another hop follows
+  bool has_report = false;            // an up-to-date one
 };
 
 // Makes the run known to other processes, and begins its log.
 void announce_run(const ActiveRun& active_run) {
   const auto& store = active_run.store;
-  store.clear_request(active_run.run);
   if (auto named =
           active_run.lock->name_holder({.description = active_run.holder, .run = active_run.run});
       !named)
@@ -150,13 +151,6 @@ run::RunnerOptions runner_options(Session& session,
   return result;
 }
 
-// Returns the path as a shell user would type it.
-std::string abbreviate_home(const run::fs::path& file) {
-  const auto home = base::environment_variable("HOME") + "/";
-  const auto path = file.string();
-  return home.size() > 2 && path.starts_with(home) ? "~/" + path.substr(home.size()) : path;
-}
-
 // Reports a server that an immediate stop has left down. The summary does not, because the run may
 // make no further request after such a stop.
 void report_stopped_server(Session& session, const run::RunState& state) {
@@ -184,27 +178,8 @@ run::Reason report_outcome(Session& session,
     output::fail(settings.output, reason, outcome ? outcome->text : outcome.error().what);
   if (!options.keeps_run || (options.will_retry && options.will_retry(state))) return reason;
   report_stopped_server(session, state);
-  if (settings.output != output::Output::text) return reason;
-  const auto terminal = settings.terminal();
-  if (active_run.has_report)
-    output::print_line(terminal.paint(output::Color::dim, "report") + "  " +
-                       abbreviate_home(active_run.store.report_of(active_run.run)));
-  output::print(output::commands_text(run::summarize(state).next, terminal));
+  if (!active_run.path) print_next_steps(settings, state, active_run.has_report);
   return reason;
-}
-
-void write_report(ActiveRun& active_run,
-                  const run::Journal& journal,
-                  const std::string& additional_file) {
-  const auto with_samples = run::load_journal(journal.path());
-  const auto page = web::html_report(with_samples ? *with_samples : journal.events());
-  const auto file = active_run.store.report_of(active_run.run);
-  const auto stored = base::write_file(file, page, base::FileMode::secret);
-  if (!stored) output::print_error(stored.error().what);
-  active_run.has_report = static_cast<bool>(stored);
-  if (additional_file.empty()) return;
-  if (auto written = base::write_file(additional_file, page); !written)
-    output::print_error(written.error().what);
 }
 
 // Starts a thread that prints new events, so that a slow reader of stdout cannot block the run.
@@ -212,7 +187,7 @@ void write_report(ActiveRun& active_run,
 std::unique_ptr<base::Thread> start_view(const Session& session,
                                          const run::Journal& journal,
                                          const RunOptions& options) {
-  run::JournalReader reader(journal.path());
+  run::PathReader reader(journal.path());
   output::RunView view(
       output::console().out(), session.settings.output, session.settings.terminal());
   if (options.keeps_run) view.acknowledge_signals(*session.settings.interrupt);
@@ -344,12 +319,25 @@ struct Execution {
   const Start& start;
 };
 
+// Takes up the measurements of the earlier process, which are in the samples if it was killed.
+void continue_measuring(run::RunnerContext& context, const run::Journal& journal) {
+  if (journal.events().empty()) return;
+  const auto events = run::load_journal(journal.path());
+  const auto state = run::fold(events ? *events : journal.events());
+  const auto& earlier = state.interruptions;
+  context.flows->continue_measuring(
+      earlier.measured.outages,
+      std::max<base::nanoseconds>(context.clock.wall() - earlier.measured_at, {}),
+      state.phase == run::Phase::running);
+}
+
 // Samples the cluster and recovers stalled consumers for as long as the runner works.
 Result<run::Outcome> run_with_watchers(run::Runner& runner,
                                        run::RunnerContext& context,
                                        run::Journal& journal,
                                        Traffic& traffic,
                                        const Start& start) {
+  continue_measuring(context, journal);
   const run::ClusterSampler sampler(
       journal,
       context.clock,
@@ -362,6 +350,21 @@ Result<run::Outcome> run_with_watchers(run::Runner& runner,
       });
   context.consumer_recovery = &consumer_recovery;
   return start(runner);
+}
+
+// Releases the locks, except that of a path that goes on. Its requests then remain pending.
+void release_run(ActiveRun& active_run, const run::RunState& state, bool has_ended_hop) {
+  const auto& store = active_run.store;
+  // An earlier natsctl has stored the rest of the path only as a plan.
+  std::error_code failure;
+  const bool goes_on =
+      state.path.is_between_hops ||
+      (state.succeeded() && run::fs::exists(store.next_plan_of(state.run), failure));
+  if (!has_ended_hop || !goes_on) {
+    store.clear_request(active_run.run);
+    active_run.path.reset();
+  }
+  active_run.lock.reset();
 }
 
 RunSummary run_steps(Session& session,
@@ -416,10 +419,11 @@ RunSummary run_steps(Session& session,
       options.is_quiet ? start_brief_view(session, journal) : start_view(session, journal, options);
   const auto outcome = run_with_watchers(runner, context, journal, traffic, execution.start);
   const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
-  active_run.store.clear_request(active_run.run);
   remove_finished_draft(session, runner.state());
-  active_run.lock.reset();  // unlock first, because the view may block on stdout
-  write_report(active_run, journal, options.html);
+  // Unlock first, because the view may block on stdout.
+  release_run(active_run, runner.state(), outcome && outcome->is_recorded);
+  active_run.has_report =
+      write_report(active_run.store, active_run.run, options.html, journal.events());
   view.reset();  // waits until all events are printed
   const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
   if (notifier) wait_for_last_posts(*notifier, session.settings);
@@ -427,7 +431,8 @@ RunSummary run_steps(Session& session,
           .run = active_run.run,
           .events = journal.events(),
           .is_asked_to_stop = is_asked_to_stop,
-          .deadline = format_deadline(stops.deadline(), *session.clock)};
+          .deadline = format_deadline(stops.deadline(), *session.clock),
+          .path = active_run.path};
 }
 
 // Adds what only the steps and the options of a run reveal.
@@ -471,6 +476,16 @@ Result<ActiveRun> acquire_state_lock(const Session& session) {
   auto lock = TRY(store.lock(session.cluster_identity(), {.description = holder, .run = ""}));
   return ActiveRun{
       .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
+}
+
+// Creates the directory of a new run, or of the next hop of a path.
+Result<void> add_run(ActiveRun& active_run, const Session& session, const RunOptions& options) {
+  auto& store = active_run.store;
+  active_run.run = TRY(options.path ? store.add_hop(options.path->run)
+                                    : store.add(session.plan.cluster, session.clock->wall()));
+  active_run.path = options.path;
+  if (!options.path) active_run.path = TRY(hold_path(session.settings, active_run.run));
+  return {};
 }
 
 // Removes a run that did not start. Otherwise it would become the newest run, which `natsctl
@@ -528,7 +543,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   const auto text = plan::write_plan(session.plan);
 
   const auto create_journal = [&]() -> Result<run::Journal> {
-    active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
+    TRY(add_run(*active_run, session, options));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
     if (const auto* target = session.target())
       TRY(write_target(active_run->store, active_run->run, target->stored()));
@@ -572,13 +587,17 @@ RunSummary continue_run(Session& session,
                         const RunOptions& options,
                         const Start& start) {
   // The run may hold a different lock if its hosts are now reached another way.
-  if (const auto holder = session.settings.store().holder_of_run(run))
-    return fail_to_start(session.settings,
-                         run::Reason::locked,
-                         fmt::format("run {} is being executed by {}", run, holder->description));
+  if (const auto holder = session.settings.store().holder_of_path(run))
+    return fail_to_start(
+        session.settings,
+        run::Reason::locked,
+        fmt::format("run {} is being executed by {}", run::path_id_of(run), holder->description));
   auto active_run = acquire_state_lock(session);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
   active_run->run = run;
+  auto path = hold_path(session.settings, run);
+  if (!path) return fail_to_lock(session.settings, path.error());
+  active_run->path = *std::move(path);
   auto journal = run::Journal::reopen(active_run->store.journal_of(run), *session.clock);
   if (!journal)
     return fail_to_start(session.settings, run::Reason::journal_failed, journal.error().what);

@@ -28,9 +28,16 @@ struct NewRun {
   std::string repeats = {};               // ID of a failed run whose clients must still reconnect
   findings::Findings findings = {};       // preflight findings, for the journal and reports
   std::optional<plan::Release> target = {};        // final release, if more runs follow this one
+  std::vector<std::string> next_releases = {};     // the versions up to and including that one
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
   std::optional<run::RunRecord> paused_run = {};   // run that stays paused during this run
   std::optional<std::vector<std::string>> kept_online = {};  // see Review
+};
+
+// A path (run/path.h) that this process executes. Requests reach it while a copy of this exists.
+struct HeldPath {
+  std::string run;
+  std::shared_ptr<run::StateLock> lock;
 };
 
 // Options of commands that execute steps.
@@ -46,7 +53,8 @@ struct RunOptions {
   std::string approve;
   std::string hold_while;
   std::string notify_file;
-  run::RunControls inherited;  // settings from the previous hop of a multi-hop upgrade
+  run::RunControls inherited;         // settings from the previous hop of a multi-hop upgrade
+  std::optional<HeldPath> path = {};  // a new run becomes the next hop of this path
   web::Options web = {};
   std::shared_ptr<web::Site> site = {};  // the web server for --web; see with_site()
   // Whether the run can proceed only if the test traffic configured in the plan starts. Aborts and
@@ -65,6 +73,7 @@ struct RunSummary {
   std::vector<run::Event> events = {};  // journal events, excluding monitoring samples
   bool is_asked_to_stop = false;        // a stop was requested, even if too late to take effect
   std::string deadline = {};            // as a time, for the runs that follow in the same window
+  std::optional<HeldPath> path = {};    // set if the run has left its path between two hops
 
   int exit_code() const { return exit_code_of(reason); }
 };

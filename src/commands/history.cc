@@ -10,8 +10,7 @@
 #include "output/reports.h"
 #include "output/run_view.h"
 #include "output/table.h"
-#include "run/change_of_run.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "run/recovery_options.h"
 #include "run/run_state.h"
 #include "run/status.h"
@@ -31,7 +30,7 @@ std::variant<Events, int> load_run_events(const Settings& settings, const std::s
   const auto store = settings.store();
   const auto run = store.find(run_id);
   if (!run) return output::fail(run.error(), run::kUsageError);
-  auto events = run::load_journal(store.journal_of(*run));
+  auto events = run::load_path(store.journal_of(*run));
   if (!events) return output::fail(events.error(), run::kInternalError);
   return *std::move(events);
 }
@@ -44,13 +43,13 @@ struct ListedRun {
 };
 
 ListedRun list_run(const run::RunStore& store, const std::string& run) {
-  const auto events = run::load_journal(store.journal_of(run));
+  const auto events = run::load_path(store.journal_of(run));
   if (!events) return {run, events.error().what};
   if (events->empty()) return {run, "stopped before its first step"};
 
   const auto state = run::fold(*events);
-  if (state.reason) return {run, std::string(id_of(*state.reason)), state};
-  const auto holder = store.holder_of_run(run);
+  if (const auto result = run::result_of(state)) return {run, std::string(id_of(*result)), state};
+  const auto holder = store.holder_of_path(run);
   const bool is_running = holder.has_value();
   return {run,
           word_for(status_of(state, is_running)) + ": " +
@@ -62,7 +61,7 @@ ListedRun list_run(const run::RunStore& store, const std::string& run) {
 
 std::vector<std::string> row_of_run(const ListedRun& listed) {
   if (!listed.state) return {listed.run, "", "", "", "", listed.result};
-  const auto change = run::change_of(*listed.state);
+  const auto change = run::change_of_path(*listed.state);
   return {listed.run,
           change.cluster,
           change.command,
@@ -75,8 +74,9 @@ base::Json json_of_run(const ListedRun& listed) {
   auto json = base::Json::object({{"run", listed.run}, {"text", listed.result}});
   if (!listed.state) return json;
   const auto& state = *listed.state;
-  json.merge(to_json(run::change_of(state)));
-  json.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
+  json.merge(to_json(run::change_of_path(state)));
+  const auto result = run::result_of(state);
+  json.set("exit_code", result ? base::Json(exit_code_of(*result)) : base::Json());
   json.set("steps", std::uint64_t{state.steps.list.size()});
   json.set("steps_left", std::uint64_t{state.remaining_steps().size()});
   return json;
@@ -95,7 +95,7 @@ int list_runs(const Settings& settings) {
   output::Table table;
   table.heads = {"RUN", "CLUSTER", "COMMAND", "VERSIONS", "OPERATOR", "RESULT"};
   auto list = base::Json::array();
-  for (const auto& run : store.runs()) {
+  for (const auto& run : store.paths()) {
     const auto listed = list_run(store, run);
     table.rows.push_back(row_of_run(listed));
     list.push(json_of_run(listed));
@@ -182,7 +182,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
   const auto store = settings.store();
   const auto run = store.find(options.run);
   if (!run) return output::fail(run.error(), run::kUsageError);
-  run::JournalReader reader(store.journal_of(*run));
+  run::PathReader reader(store.journal_of(*run));
   const auto events = reader.read();
   if (!events) return output::fail(events.error(), run::kInternalError);
 

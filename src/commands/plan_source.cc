@@ -29,7 +29,7 @@
 #include "platform/required_tools.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -360,9 +360,9 @@ int report_missing_release(const PlanSource& source) {
 void mention_unfinished_run(const Settings& settings) {
   const auto store = settings.store();
   const auto latest = store.find({});
-  const auto events = latest ? run::load_journal(store.journal_of(*latest)) : latest.error();
+  const auto events = latest ? run::load_path(store.journal_of(*latest)) : latest.error();
   if (!events || events->empty() || store.is_active(*latest)) return;
-  if (run::fold(*events).phase == run::Phase::finished) return;
+  if (!run::can_resume(run::fold(*events))) return;
   output::print_error("The last run is not finished. To continue it:\n  " +
                       run::command_line(settings.state_dir_option(), {"resume", *latest}));
 }

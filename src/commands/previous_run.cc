@@ -4,6 +4,7 @@
 #include "commands/execute_run.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
+#include "run/path_reader.h"
 
 #include <algorithm>
 
@@ -38,7 +39,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
     if (const auto earlier = read_target(store, *id);
         earlier && *earlier && !may_be_same_cluster(**earlier, target))
       continue;
-    return store.is_active(*id) ? std::nullopt : std::optional(std::move(state));
+    return store.holder_of_run(*id) ? std::nullopt : std::optional(std::move(state));
   }
   return {};
 }
@@ -49,6 +50,16 @@ std::optional<run::RunState> find_previous_run(const Session& session) {
       session.settings.store(), session.plan, target ? target->stored() : StoredTarget());
 }
 
+std::optional<run::RunState> find_open_path(const Session& session) {
+  const auto previous = find_previous_run(session);
+  if (!previous || !(previous->path.is_between_hops || run::is_later_hop(previous->run)))
+    return std::nullopt;
+  const auto events = run::load_path(session.settings.store().journal_of(previous->run));
+  auto state = events ? run::fold(*events) : run::RunState();
+  if (!state.path.is_between_hops || !run::can_resume(state)) return std::nullopt;
+  return state;
+}
+
 base::Result<void> abandon_run(const Session& session,
                                const std::string& run,
                                const std::string& successor) {
@@ -56,7 +67,7 @@ base::Result<void> abandon_run(const Session& session,
   const auto lock =
       TRY(store.lock(session.cluster_identity(), {.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
-  TRY(journal.append({.text = "taken over by run " + successor,
+  TRY(journal.append({.text = "taken over by run " + run::path_id_of(successor),
                       .data = run::RunFinished{{.reason = run::Reason::superseded}}}));
   return {};
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 // Chooses the sequence of releases that an upgrade goes through. The upgrade from one release to
-// the next is called a hop, and each hop is a separate run.
+// the next is called a hop, and the runner executes each hop separately (run/path.h).
 namespace commands {
 
 struct ReleasePath {

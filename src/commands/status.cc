@@ -30,8 +30,9 @@
 #include "playbook/drain_policy.h"
 #include "playbook/render.h"
 #include "run/exit_code.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "run/recovery_options.h"
+#include "run/status.h"
 
 #include <algorithm>
 #include <mutex>
@@ -200,29 +201,57 @@ class LiveRun {
   std::string describe_wait(const cluster::Snapshot& now) {
     const auto store = session_.settings.store();
     for (const auto& id : store.active_runs()) {
-      auto& [reader, state, progress] =
-          runs_.try_emplace(id, Followed{run::JournalReader(store.journal_of(id))}).first->second;
-      const auto events = reader.read();
-      if (!events) continue;
-      for (const auto& event : *events) {
-        run::apply(state, event);
-        if (!event.step.empty())
-          progress = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
-      }
-
+      const auto* followed = follow(id);
+      if (followed == nullptr) continue;
+      const auto& state = followed->state;
       auto wait = run::describe_wait(state);
-      if (wait.empty() && state.current) wait = progress;
+      if (wait.empty() && state.current) wait = followed->progress;
       if (!wait.empty() && is_of_cluster(state, now)) return "Run " + id + " is waiting. " + wait;
+    }
+    return {};
+  }
+
+  // Describes a run that is between two hops, of which the servers have no record. Returns an empty
+  // string if there is none.
+  std::string describe_path(const cluster::Snapshot& now) {
+    const auto store = session_.settings.store();
+    for (const auto& id : store.paths()) {
+      std::error_code failure;
+      const auto* followed =
+          run::fs::exists(store.next_plan_of(id), failure) ? follow(id) : nullptr;
+      if (followed == nullptr) continue;
+      const auto& state = followed->state;
+      if (!state.path.is_between_hops || !run::can_resume(state) || !is_of_cluster(state, now))
+        continue;
+      const auto status = run::status_of(state, store.is_active(id));
+      const auto text =
+          fmt::format("{} {} between two hops", run::subject_of(state), run::predicate_for(status));
+      if (status == run::Status::running) return text + ": " + run::message_of(state) + ".";
+      return text + ". To continue it:\n  " + run::command_line(state.state_dir, {"resume", id});
     }
     return {};
   }
 
  private:
   struct Followed {
-    run::JournalReader reader;
+    run::PathReader reader;
     run::RunState state = {};
     std::string progress = {};  // of the current step
   };
+
+  // Returns nullptr if the journal cannot be read.
+  const Followed* follow(const std::string& id) {
+    const auto journal = session_.settings.store().journal_of(id);
+    auto& followed = runs_.try_emplace(id, Followed{run::PathReader(journal)}).first->second;
+    const auto events = followed.reader.read();
+    if (!events) return nullptr;
+    for (const auto& event : *events) {
+      run::apply(followed.state, event);
+      if (!event.step.empty())
+        followed.progress = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
+    }
+    return &followed;
+  }
 
   // Many clusters are called "nats", so the name decides only if there is no server to compare.
   bool is_of_cluster(const run::RunState& state, const cluster::Snapshot& now) const {
@@ -332,6 +361,7 @@ int print_status(Session session, LiveRun& live_run) {
   const auto inspections = inspect_members(session, snapshot);
   const auto problems = list_problems(session, snapshot, inspections);
   const auto wait = live_run.describe_wait(snapshot);
+  const auto path = live_run.describe_path(snapshot);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
 
@@ -343,6 +373,7 @@ int print_status(Session session, LiveRun& live_run) {
       json.set("temp_node", temp->node.name);
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
+    if (!path.empty()) json.set("between_hops", path);
     if (!controller.empty()) {
       json.set("controller", controller);
       json.set("logins", logins_json(session, snapshot));
@@ -359,7 +390,8 @@ int print_status(Session session, LiveRun& live_run) {
     for (const auto& line : {output::describe_unnamed_servers(session.plan, snapshot),
                              output::describe_clusters(snapshot),
                              output::jetstream_line(snapshot),
-                             controller}) {
+                             controller,
+                             path}) {
       if (!line.empty()) text += output::wrap(line, terminal.width);
     }
     text += describe_problems(session, wait, snapshot, problems, terminal.width);
@@ -412,6 +444,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
                                   snapshot,
                                   problems,
                                   printer.terminal().width - 1);
+    text += output::wrap(live_run.describe_path(snapshot), printer.terminal().width - 1);
     text.insert(0, legend_of(table, text, printer.terminal()));
     for (auto& line : base::split(text, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));

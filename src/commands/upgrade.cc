@@ -5,8 +5,10 @@
 #include "actions/maintenance.h"
 #include "actions/target_test.h"
 #include "base/text.h"
+#include "base/user_name.h"
+#include "base/wait.h"
 #include "checks/config_checks.h"
-#include "cluster/snapshot_summary.h"
+#include "commands/between_hops.h"
 #include "commands/edit_configs.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
@@ -22,9 +24,9 @@
 #include "playbook/operation_type.h"
 #include "playbook/render.h"
 #include "release/complete_releases.h"
-#include "rules/release_path.h"
 #include "run/approval.h"
 #include "run/exit_watch.h"
+#include "run/path_reader.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -118,8 +120,9 @@ findings::Findings suspect_target(const Session& session,
   return {actions::temp_node_crash(release->version, "exited")};
 }
 
-// A run, or the exit code if it was not started.
-using Hop = std::variant<RunSummary, int>;
+// A run, or the exit code if it was not started. Only a later hop of a path yields findings: those that
+// block it, or none if there is nothing to do.
+using Hop = std::variant<RunSummary, int, findings::Findings>;
 
 // Returns the exit code if this process cannot start a run; otherwise 0.
 int verify_start(const Session& session, const RunOptions& options) {
@@ -132,13 +135,14 @@ int verify_start(const Session& session, const RunOptions& options) {
   return output::fail(
       settings.output,
       run::Reason::locked,
-      fmt::format("this cluster's lock is held by {}{}",
-                  holder->description,
-                  holder->run.empty()
-                      ? ""
-                      : "; watch its run with: " +
-                            run::command_line(settings.state_dir_option(),
-                                              {"journal", "--follow", holder->run})));
+      fmt::format(
+          "this cluster's lock is held by {}{}",
+          holder->description,
+          holder->run.empty()
+              ? ""
+              : "; watch its run with: " +
+                    run::command_line(settings.state_dir_option(),
+                                      {"journal", "--follow", run::path_id_of(holder->run)})));
 }
 
 // Adds the servers that were not found to the result of a command (I14).
@@ -176,7 +180,21 @@ struct PromptOptions {
   findings::Findings inherited =
       {};  // of an earlier attempt or hop; the checks cannot reproduce them
   std::string network_advice = {};  // why the temporary node may have failed to join
+  std::string resumed_by = {};      // who continues a path that has stopped between two hops
 };
+
+// Returns the findings with which a later hop ends without a question, for the result of its path.
+std::optional<findings::Findings> end_hop_without_question(const Session& session,
+                                                           const Review& review,
+                                                           const PromptOptions& prompt) {
+  if (!base::check_canceled()) return std::nullopt;  // the review is incomplete
+  auto open = findings::blocking(review.findings, review.plan.policy.accept);
+  const bool can_accept = !prompt.yes && session.settings.output == output::Output::text &&
+                          output::can_ask() && !review.has_error();
+  const bool ends =
+      open.empty() ? operation_for(review).describe_idle(session, review).has_value() : !can_accept;
+  return ends ? std::optional(std::move(open)) : std::nullopt;
+}
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
 int confirm_review(Session& session,
@@ -202,6 +220,7 @@ int confirm_review(Session& session,
 }
 
 NewRun make_new_run(const Review& review) {
+  const auto versions = versions_of(review.path);
   return {.steps = review.preview.steps,
           .forecast = review.preview.forecast,
           .playbook = review.playbook,
@@ -210,6 +229,7 @@ NewRun make_new_run(const Review& review) {
           .changes = review.change_lines,
           .findings = review.findings,
           .target = final_target_release(review.path),
+          .next_releases = {std::next(versions.begin()), versions.end()},
           .predecessor = review.predecessor,
           .paused_run = review.paused_run,
           .kept_online = review.kept_online};
@@ -228,6 +248,7 @@ Hop run_recovery_restart(Session& session,
           confirm_review(recovery_restart, playbook, review, {.yes = yes}, options))
     return exit_code;
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
+  options.path.reset();
   auto new_run = make_new_run(review);
   new_run.command = "restart";
   return execute_run(recovery_restart, new_run, options);
@@ -298,6 +319,8 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
         finding.remedy = prompt.network_advice;
     }
     findings::append(review.findings, prompt.inherited);
+    if (auto open = options.path ? end_hop_without_question(session, review, prompt) : std::nullopt)
+      return *std::move(open);
     if (const auto exit_code = end_without_question(session, review)) return *exit_code;
     const auto reviewed_at = session.clock->now();
 
@@ -348,44 +371,120 @@ std::optional<plan::Plan> load_next_hop_plan(const Settings& settings, const run
   return plan;
 }
 
-// Returns how much longer the servers must run the release of the last hop.
-base::nanoseconds time_left_to_settle(Session& session, const run::RunState& last_hop) {
-  base::nanoseconds left{};
-  const auto now = session.poller->fetch();
-  for (const auto& [node, sample] : now.nodes) {
-    if (!cluster::has_jetstream(sample) || !cluster::is_clustered(sample)) continue;
-    const auto needed = rules::time_to_settle(last_hop.version_before(node), last_hop.release);
-    left = std::max<base::nanoseconds>(left, needed - (sample.varz->now - sample.varz->start));
+using Refusal = std::optional<output::FailureCapture::Failure>;
+
+// Returns why the path stops after this attempt at a hop, unless that hop decides. `refusal` is what
+// the attempt would have printed as its result.
+std::optional<PathStop> find_stop_after(const Hop& hop,
+                                        const Refusal& refusal,
+                                        const std::string& target) {
+  const auto refuse = [&](const std::string& cause, std::vector<std::string> risks = {}) {
+    return PathStop{{.reason = run::Reason::hop_refused, .risks = std::move(risks)},
+                    fmt::format("cannot continue to {}: {}", target, cause)};
+  };
+  if (const auto* open = std::get_if<findings::Findings>(&hop)) {
+    const auto passed = findings::refusal(*open, {});
+    if (passed) return PathStop{{run::Reason::succeeded}, "every server already runs " + target};
+    auto stop = refuse(passed.error().what, passed.error().risks);
+    stop.data.findings = *open;
+    return stop;
   }
-  return left;
+  if (const auto* summary = std::get_if<RunSummary>(&hop); summary && !summary->run.empty()) {
+    if (!summary->path || summary->reason == run::Reason::succeeded) return std::nullopt;
+    const auto state = run::fold(summary->events);
+    return refuse(state.message, state.ending.risks);
+  }
+  if (refusal && refusal->reason == run::Reason::interrupted) return interrupted_path();
+  return refuse(refusal ? refusal->text : "the next hop was not started");
 }
 
-// Waits for time_left_to_settle(). Returns a reason if the upgrade must pause.
-std::optional<run::Reason> wait_for_log_compaction(Session& session,
-                                                   const run::RunState& last_hop,
-                                                   const std::string& deadline) {
-  const auto wait = time_left_to_settle(session, last_hop);
-  if (wait <= base::nanoseconds()) return std::nullopt;
-  if (const auto left = time_left_until(deadline); left && *left <= wait)
-    return run::Reason::deadline_exceeded;
-  output::print_error(
-      fmt::format("waiting {} for the servers on {} to compact their Raft logs",
-                  base::format_duration(std::chrono::ceil<std::chrono::seconds>(wait)),
-                  last_hop.release));
-  session.clock->wait(wait, session.settings.graceful());
-  if (session.settings.graceful().stop_requested()) return run::Reason::interrupted;
-  return std::nullopt;
+// Leads options.path from the hop that it has `reached` through the next one, which is that of the
+// session's plan. The exit code is always that of the path.
+Hop continue_path(Session& session,
+                  const run::RunState& reached,
+                  PromptOptions prompt,
+                  RunOptions options) {
+  if (const auto left = time_left_until(options.deadline))  // the wait is part of the window
+    options.deadline = base::format_time(session.clock->wall() + *left);
+  Hop hop;
+  std::optional<PathStop> stop;
+  Refusal refusal;
+  {
+    const output::FailureCapture capture(refusal);
+    MonitoringProxy proxy(session);
+    hop = proxy.open(prompt.yes);
+    if (std::get<int>(hop) == run::kSuccess) {
+      stop = wait_for_next_hop(session, reached, prompt.resumed_by, options);
+      prompt.inherited = findings::with_id(reached.findings, kServerMissing.id);
+      const auto now = session.poller->fetch(cluster::Freshness::health());
+      findings::append(prompt.inherited, run::find_crashes_since(reached, now, session.executors));
+      if (!stop) hop = run_next_hop(session, prompt, options);
+    }
+    if (auto* summary = std::get_if<RunSummary>(&hop)) *summary = proxy.after(std::move(*summary));
+  }
+  if (!stop) stop = find_stop_after(hop, refusal, session.plan.release.version);
+  if (stop) return stop_path(session.settings, *stop, options);
+  if (refusal) output::fail(session.settings.output, refusal->reason, refusal->text);
+  return hop;
 }
 
-int pause_between_hops(const Settings& settings,
-                       run::Reason reason,
-                       const run::RunState& state,
-                       const plan::Plan& next) {
-  return output::fail(settings.output,
-                      reason,
-                      fmt::format("the upgrade to {} is paused; continue with: {}",
-                                  next.release.version,
-                                  run::command_line(state.state_dir, {"resume", state.run})));
+// Continues options.path with the plan that its last hop has stored.
+Hop continue_stored_path(const Settings& settings,
+                         const std::string& resumed_by,
+                         RunOptions options) {
+  const auto refuse = [&](const std::string& cause) {
+    return stop_path(settings, {{run::Reason::hop_refused}, "cannot continue: " + cause}, options);
+  };
+  const auto events = run::load_path(settings.store().journal_of(options.path->run));
+  if (!events) return refuse(events.error().what);
+  const auto state = run::fold(*events);
+  const auto* reached = run::last_reached_hop(state);
+  auto next = reached ? load_next_hop_plan(settings, *reached) : std::nullopt;
+  if (!next) return refuse("the plan of the next hop cannot be read");
+  next->policy.accept.add_all(state.accepted.entries);
+
+  // Like any resume, one that is refused leaves the run as it is. Otherwise the result is the path's.
+  auto of_target = settings;
+  if (resumed_by.empty()) of_target.output = output::Output::text;
+  auto [target, refusal] = Target::restore(of_target, reached->run, *next);
+  if (!target && !resumed_by.empty()) return refusal;
+  if (!target && settings.graceful().stop_requested())
+    return stop_path(settings, interrupted_path(), options);
+  if (!target) return refuse("the target of the run has changed, or cannot be reached");
+
+  // Keep the original arguments, so that a failed hop can be retried with the original command.
+  auto of_path = settings;
+  of_path.arguments = state.arguments;
+  of_path.cluster_arguments = state.cluster_arguments;
+  Session session(of_path, *std::move(next), std::move(target));
+  options.inherited = controls_for_next_hop(*reached);
+  return continue_path(session, *reached, {.yes = true, .resumed_by = resumed_by}, options);
+}
+
+// Runs the first hop of this command. If an earlier one has left a path to the same version between
+// two hops, that is its next hop. Any other change ends such a path.
+Hop run_first_hop(Session& session, PromptOptions prompt, RunOptions options) {
+  const auto& settings = session.settings;
+  const auto open = find_open_path(session);
+  if (!open) return run_next_hop(session, prompt, options);
+  auto held = hold_path(settings, open->run);
+  if (!held) return output::fail(settings.output, run::Reason::locked, held.error().what);
+
+  const auto* reached = run::last_reached_hop(*open);
+  if (reached && settings.command == run::kUpgrade && session.plan.only.empty() &&
+      session.plan.release.version == run::target_of(*open)) {
+    options.path = *std::move(held);
+    prompt.resumed_by = base::user_at_host();
+    return continue_path(session, *reached, prompt, options);
+  }
+  held->lock.reset();
+  auto hop = run_next_hop(session, prompt, options);
+  if (const auto* summary = std::get_if<RunSummary>(&hop);
+      summary && has_taken_effect(run::fold(summary->events))) {
+    if (const auto ended = supersede_path(settings, *open, summary->run); !ended)
+      output::print_error(ended.error().what);
+  }
+  return hop;
 }
 
 }  // namespace
@@ -401,12 +500,12 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
   const PromptOptions prompt{options.yes, options.rehearse, options.must_rehearse};
   if (options.edits_configs) {
     return {with_edited_configs(*session, [&, &edited = *session] {
-      const auto hop = run_next_hop(edited, prompt, *run_options);
+      const auto hop = run_first_hop(edited, prompt, *run_options);
       return hop.index() == 0 ? std::get<RunSummary>(hop).exit_code() : std::get<int>(hop);
     })};
   }
 
-  auto hop = run_next_hop(*session, prompt, *run_options);
+  auto hop = run_first_hop(*session, prompt, *run_options);
   if (const auto* exit_code = std::get_if<int>(&hop)) return {*exit_code};
 
   UpgradeResult result{.planned_version = session->plan.release.version};
@@ -420,6 +519,8 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
 }
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {
+  if (state.path.is_between_hops) return run::can_resume(state);
+  // An earlier natsctl has recorded neither the path nor its end.
   const auto next = load_next_hop_plan(settings, state);
   if (!next) return false;
   const auto target = read_target(settings.store(), state.run);
@@ -429,39 +530,27 @@ bool has_next_hop(const Settings& settings, const run::RunState& state) {
 }
 
 int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
-  while (true) {
-    const auto state = run::fold(last.events);
-    auto next =
-        last.reason == run::Reason::succeeded ? load_next_hop_plan(settings, state) : std::nullopt;
-    if (!next) return last.exit_code();
-    if (last.is_asked_to_stop) {
-      const bool is_signal = settings.graceful().stop_requested();
-      return pause_between_hops(
-          settings, is_signal ? run::Reason::interrupted : run::Reason::paused, state, *next);
-    }
-
-    if (settings.output == output::Output::text) output::print("\n");
-    // Keep the original arguments, so that a failed hop can be retried with the original command.
-    auto of_path = settings;
-    of_path.arguments = state.arguments;
-    of_path.cluster_arguments = state.cluster_arguments;
-    auto [target, refusal] = Target::restore(settings, state.run, *next);
-    if (!target) return refusal;
-    Session session(of_path, *std::move(next), std::move(target));
-    MonitoringProxy proxy(session);
-    if (const int exit_code = proxy.open(true)) return exit_code;
+  // A summary without a run stands for one that is resumed between two hops.
+  while (last.path) {
+    options.path = last.path;
     if (!last.deadline.empty()) options.deadline = last.deadline;
-    if (const auto reason = wait_for_log_compaction(session, state, options.deadline))
-      return pause_between_hops(settings, *reason, state, session.plan);
-
-    options.inherited = controls_for_next_hop(state);
-    auto inherited = findings::with_id(state.findings, kServerMissing.id);
-    const auto now = session.poller->fetch(cluster::Freshness::health());
-    findings::append(inherited, run::find_crashes_since(state, now, session.executors));
-    auto hop = run_next_hop(session, {.yes = true, .inherited = std::move(inherited)}, options);
+    if (last.reason != run::Reason::succeeded) {  // a resumed hop was refused
+      return stop_path(
+          settings, *find_stop_after(last, {}, run::target_of(run::fold(last.events))), options);
+    }
+    auto hop =
+        continue_stored_path(settings, last.run.empty() ? base::user_at_host() : "", options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-    last = proxy.after(std::get<RunSummary>(std::move(hop)));
+    last = std::get<RunSummary>(std::move(hop));
   }
+  return last.exit_code();
+}
+
+int resume_path(const Settings& settings, const std::string& run, const RunOptions& options) {
+  auto held = hold_path(settings, run);
+  if (!held) return output::fail(settings.output, run::Reason::locked, held.error().what);
+  return follow_path(
+      settings, {.reason = run::Reason::succeeded, .path = *std::move(held)}, options);
 }
 
 }  // namespace commands

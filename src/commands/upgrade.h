@@ -30,13 +30,16 @@ struct UpgradeResult {
 // is reached.
 UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options);
 
-// Returns whether an upgrade should continue after this run. That is the case if the run reached an
-// intermediate version, and no later run has changed the same servers.
+// Returns whether the run is between two hops and can go on: it has reached an intermediate version,
+// has not been aborted, and no later run has changed the same servers.
 bool has_next_hop(const Settings& settings, const run::RunState& state);
 
-// Continues an upgrade after the run `last`, starting one run for each remaining version without
-// prompting again. The preflight checks are repeated before each run, and a new risk stops the
+// Continues an upgrade after the run `last`, with one hop for each remaining version, without
+// prompting again. The preflight checks are repeated before each hop, and a new risk stops the
 // upgrade. Returns the exit code.
 int follow_path(const Settings& settings, RunSummary last, RunOptions options);
+
+// Like follow_path(), for a run that has_next_hop() and that no process is executing.
+int resume_path(const Settings& settings, const std::string& run, const RunOptions& options);
 
 }  // namespace commands

@@ -35,7 +35,7 @@ std::optional<RunOptions> with_site(const Settings& settings, RunOptions options
 }
 
 void show_on_site(web::Site& site, const std::string& run) {
-  site.show(run);
+  if (!site.show(run)) return;
   // Print to stderr, because stdout may be JSON. The URL's token must not appear in the run's log.
   if (site.has_token_in_url() && !is_stderr_private()) {
     const auto file = site.write_urls();

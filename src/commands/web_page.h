@@ -17,7 +17,7 @@ namespace commands {
 // confirmation prompt (invariant I24).
 std::optional<RunOptions> with_site(const Settings& settings, RunOptions options);
 
-// Switches the web page to the given run, and prints the page's URL. Unless stderr is a terminal, a URL
+// Switches the web page to the given run, and prints the page's URL once for all its hops. Unless stderr is a terminal, a URL
 // with a token goes to a private file instead.
 void show_on_site(web::Site& site, const std::string& run);
 

@@ -11,6 +11,7 @@
 #include <iostream>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include <poll.h>
 #include <termios.h>
@@ -23,6 +24,7 @@ namespace {
 std::atomic<bool> has_called_print = false;
 std::atomic<bool> stdout_has_color = false;
 std::atomic<bool> wraps_errors = true;
+thread_local std::optional<FailureCapture::Failure>* captured_failure = nullptr;
 
 class ProcessConsole final : public Console {
  public:
@@ -116,9 +118,20 @@ int fail(const base::Error& error, int exit_code) {
   return exit_code;
 }
 
+FailureCapture::FailureCapture(std::optional<Failure>& failure)
+    : outer_(std::exchange(captured_failure, &failure)) {}
+
+FailureCapture::~FailureCapture() {
+  captured_failure = outer_;
+}
+
 int fail(Output format, run::Reason reason, const std::string& text) {
-  print_error(with_reason(text, reason));
   const int exit_code = exit_code_of(reason);
+  if (captured_failure != nullptr) {
+    *captured_failure = {reason, text};
+    return exit_code;
+  }
+  print_error(with_reason(text, reason));
   const auto json =
       base::Json::object({{"reason", id_of(reason)}, {"exit_code", exit_code}, {"text", text}});
   if (format != Output::text) print_line(format == Output::json ? json.dump_pretty() : json.dump());

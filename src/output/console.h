@@ -59,6 +59,24 @@ int fail(const base::Error& error, int exit_code);
 // writes {"reason", "exit_code", "text"} to stdout.
 int fail(Output format, run::Reason reason, const std::string& text);
 
+// While it exists, fail() with a reason prints nothing on this thread, and stores its arguments in
+// `failure`. For a caller that makes the failure part of a larger result.
+class FailureCapture {
+ public:
+  struct Failure {
+    run::Reason reason;
+    std::string text;
+  };
+
+  explicit FailureCapture(std::optional<Failure>& failure);
+  ~FailureCapture();
+  FailureCapture(const FailureCapture&) = delete;
+  FailureCapture& operator=(const FailureCapture&) = delete;
+
+ private:
+  std::optional<Failure>* outer_;
+};
+
 // Returns `text` followed by the reason's ID in brackets, such as "[locked]", which users can look
 // up in the manual.
 std::string with_reason(const std::string& text, run::Reason reason);

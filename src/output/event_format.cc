@@ -20,15 +20,18 @@ struct EventText {
   const run::Event& event;
   const Terminal& terminal;
 
+  std::string run_id() const { return run::path_id_of(event.run); }
+
   std::string of_step(const std::string& text) const {
     return fmt::format("{:<24} {}", event.step, text);
   }
 
   std::string operator()(const run::RunStarted& started) const {
-    if (!terminal.verbose) return terminal.paint(Color::bold, "run " + event.run);
+    const auto hop = run::is_later_hop(event.run) ? ": the hop to " + started.release : "";
+    if (!terminal.verbose) return terminal.paint(Color::bold, "run " + run_id() + hop);
     return terminal.paint(Color::bold,
                           fmt::format("run {}: {} to {} with playbook {}, {}, started by {}",
-                                      event.run,
+                                      run_id(),
                                       started.cluster,
                                       started.release,
                                       started.playbook,
@@ -37,7 +40,16 @@ struct EventText {
   }
 
   std::string operator()(const run::RunResumed& resumed) const {
-    return terminal.paint(Color::bold, fmt::format("run {}: resumed by {}", event.run, resumed.by));
+    return terminal.paint(Color::bold, fmt::format("run {}: resumed by {}", run_id(), resumed.by));
+  }
+
+  std::string operator()(const run::PathContinued& continued) const {
+    if (continued.by.empty()) return event.text;
+    return (*this)(run::RunResumed{continued.by}) + "; " + event.text;
+  }
+
+  std::string operator()(const run::PathStopped& stopped) const {
+    return of_ending(stopped.reason);
   }
 
   std::string operator()(const run::RisksAccepted& accepted) const {

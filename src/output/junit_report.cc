@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/printable.h"
+#include "base/text.h"
 #include "findings/not_checked.h"
 #include "output/reports.h"
 
@@ -11,63 +12,92 @@ namespace output {
 
 namespace {
 
-std::string step_case(const StepResult& step, const std::string& suite) {
-  auto text = fmt::format(R"(    <testcase classname="{}" name="{}" time="{:.3f}")",
-                          escaped(suite),
-                          escaped(step.id),
-                          base::to_seconds(step.took));
-  switch (step.end) {
-    case StepStatus::done:
-    case StepStatus::already_applied:
-      return text + "/>\n";
-    case StepStatus::not_started:
-      return text + "><skipped/></testcase>\n";
-    case StepStatus::failed:
-    case StepStatus::incomplete:
-      break;
+struct TestCase {
+  enum class Outcome { passed, failed, skipped };
+
+  std::string name;
+  std::optional<base::nanoseconds> took = {};
+  Outcome outcome = Outcome::passed;
+  std::string message = {};  // why it has failed or was skipped
+  std::string details = {};  // of a failure
+  std::string output = {};
+};
+
+TestCase step_case(const StepResult& step, const RunResult& result) {
+  TestCase test{.name = result.name_of(step),
+                .took = step.took,
+                .output = base::join(step.earlier_errors, "\n")};
+  if (step.end == StepStatus::not_started) test.outcome = TestCase::Outcome::skipped;
+  if (step.has_not_succeeded()) {
+    test.outcome = TestCase::Outcome::failed;
+    test.message = step_status_name(step.end);
+    test.details = step.reason;
   }
-  return text + fmt::format(">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
-                            escaped(step_status_name(step.end)),
-                            escaped(step.reason));
+  return test;
 }
 
-// Returns why the traffic probe failed, or an empty string.
-std::string traffic_error(const RunResult& result) {
-  if (!result.state.ending.traffic) return {};
-  if (result.state.ending.traffic->handover.lost > 0)
-    return fmt::format("{} lost", result.state.ending.traffic->handover.lost);
-  return result.state.reason == run::Reason::messages_lost ? result.state.message : std::string();
+// The hops that have begun have their steps instead.
+std::vector<TestCase> hop_cases(const run::RunState& state) {
+  std::vector<TestCase> tests;
+  for (const auto& hop : run::hops_of(state)) {
+    if (hop.state == nullptr)
+      tests.push_back({.name = "hop to " + hop.release, .outcome = TestCase::Outcome::skipped});
+  }
+  if (!tests.empty() && state.succeeded() && run::result_of(state) == run::Reason::hop_refused) {
+    tests.front().outcome = TestCase::Outcome::failed;
+    tests.front().message = run::message_of(state);
+  }
+  return tests;
 }
 
-std::string traffic_case(const RunResult& result, const std::string& suite) {
-  if (!result.state.ending.traffic) return {};
-  auto text = fmt::format(R"(    <testcase classname="{}" name="no messages lost" time="{:.3f}">)",
-                          escaped(suite),
-                          base::to_seconds(result.took));
-  const auto error = traffic_error(result);
-  const auto summary = escaped(summarize(result.state).about(run::Topic::traffic).front());
-  if (!error.empty())
-    text += fmt::format("<failure message=\"{}\">{}</failure>", escaped(error), summary);
-  return text + fmt::format("<system-out>{}</system-out></testcase>\n", summary);
+TestCase traffic_case(const run::Summary& summary,
+                      const std::string& traffic,
+                      const RunResult& result) {
+  const auto& failure = summary.traffic_failure;
+  return {.name = "no messages lost",
+          .took = result.took,
+          .outcome = failure.empty() ? TestCase::Outcome::passed : TestCase::Outcome::failed,
+          .message = failure,
+          .details = traffic,
+          .output = traffic};
 }
 
-std::string finding_case(const findings::Finding& finding,
-                         const run::RunState& state,
-                         const std::string& suite) {
-  const auto message = fmt::format(R"(message="{}")", escaped(finding.what));
-  std::string outcome;
-  if (is_skipped(finding)) outcome = "<skipped " + message + "/>";
-  if (blocks(finding, state.accepted)) outcome = "<failure " + message + "/>";
+TestCase finding_case(const findings::Finding& finding, const run::Summary& summary) {
+  return {.name = entry_for(finding),
+          .outcome = blocks(finding, summary.accepted) ? TestCase::Outcome::failed
+                     : is_skipped(finding)             ? TestCase::Outcome::skipped
+                                                       : TestCase::Outcome::passed,
+          .message = finding.what,
+          .output = to_line(finding)};
+}
+
+std::string case_element(const TestCase& test, const std::string& suite) {
+  const auto element = [](const char* tag, const std::string& message, const std::string& text) {
+    return fmt::format("<{}{}{}",
+                       tag,
+                       message.empty() ? "" : fmt::format(R"( message="{}")", escaped(message)),
+                       text.empty() ? "/>" : fmt::format(">{}</{}>", escaped(text), tag));
+  };
+  std::string content;
+  if (test.outcome == TestCase::Outcome::failed)
+    content = element("failure", test.message, test.details);
+  if (test.outcome == TestCase::Outcome::skipped) content = element("skipped", test.message, "");
+  if (!test.output.empty()) content += element("system-out", "", test.output);
   return fmt::format(
-      "    <testcase classname=\"{}\" name=\"{}\">{}<system-out>{}</system-out></testcase>\n",
+      R"(    <testcase classname="{}" name="{}"{}{})",
       escaped(suite),
-      escaped(entry_for(finding)),
-      outcome,
-      escaped(to_line(finding)));
+      escaped(test.name),
+      test.took ? fmt::format(R"( time="{:.3f}")", base::to_seconds(*test.took)) : "",
+      content.empty() ? "/>\n" : ">" + content + "</testcase>\n");
 }
 
-bool is_failed_step(const StepResult& step) {
-  return step.end == StepStatus::failed || step.end == StepStatus::incomplete;
+// The result comes first, followed by the other statements of the summary.
+std::string suite_output(const run::RunState& state, const run::Summary& summary) {
+  auto text = describe_result(state) + ": " + run::message_of(state);
+  for (const auto& one : summary.statements) {
+    if (one.topic != run::Topic::result) text += fmt::format("\n{}: {}", one.label(), one.text);
+  }
+  return fmt::format("    <system-out>{}</system-out>\n", escaped(text));
 }
 
 }  // namespace
@@ -102,42 +132,34 @@ std::string junit_report(const std::vector<run::Event>& events,
                          const std::string& suite,
                          const findings::Findings& more) {
   const auto result = make_run_result(events);
-  auto found = result.state.findings;
-  findings::append(found, more);
+  const auto summary = summarize(result.state);
+  std::vector<TestCase> tests;
+  for (const auto& step : result.whole_steps())
+    tests.push_back(step_case(step, result));
+  tests.append_range(hop_cases(result.state));
+  for (const auto& traffic : summary.about(run::Topic::traffic))
+    tests.push_back(traffic_case(summary, traffic, result));
+  for (const auto* list : {&summary.findings, &more}) {
+    for (const auto& finding : *list)
+      tests.push_back(finding_case(finding, summary));
+  }
 
-  const bool has_traffic = result.state.ending.traffic.has_value();
-  const bool has_loss = !traffic_error(result).empty();
-  const auto failures = std::count_if(result.steps.begin(), result.steps.end(), is_failed_step) +
-                        (has_loss ? 1 : 0) + std::ssize(blocking(found, result.state.accepted));
-  const auto skipped =
-      std::count_if(result.steps.begin(),
-                    result.steps.end(),
-                    [](const StepResult& step) { return step.end == StepStatus::not_started; }) +
-      std::ranges::count_if(found, findings::is_skipped);
   const auto counts =
       fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
-                  result.steps.size() + (has_traffic ? 1 : 0) + found.size(),
-                  failures,
-                  skipped,
+                  tests.size(),
+                  std::ranges::count(tests, TestCase::Outcome::failed, &TestCase::outcome),
+                  std::ranges::count(tests, TestCase::Outcome::skipped, &TestCase::outcome),
                   base::to_seconds(result.took));
-
-  const auto started = events.empty() ? base::wall_now() : result.state.started;
+  const auto started = events.empty() ? base::wall_now() : run::start_of(result.state);
   std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
                       counts,
                       escaped(suite),
                       counts,
                       base::format_time(started).substr(0, 19));
-  for (const auto& step : result.steps)
-    text += step_case(step, suite);
-  text += traffic_case(result, suite);
-  for (const auto& finding : found)
-    text += finding_case(finding, result.state, suite);
-  if (!events.empty()) {
-    text += fmt::format("    <system-out>{}: {}</system-out>\n",
-                        escaped(describe_result(result.state)),
-                        escaped(result.state.message));
-  }
+  for (const auto& test : tests)
+    text += case_element(test, suite);
+  if (!events.empty()) text += suite_output(result.state, summary);
   return text + "  </testsuite>\n</testsuites>\n";
 }
 

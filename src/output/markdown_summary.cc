@@ -30,23 +30,26 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   }
   if (events.empty()) return text;
 
-  const bool done = result.state.succeeded();
+  const bool done = run::result_of(result.state) == run::Reason::succeeded;
   const bool is_upgrade =
       playbook::release_change_of(result.state.steps) != playbook::ReleaseChange::none;
-  const auto operation = is_upgrade ? "upgrade to " + result.state.release
+  const auto operation = is_upgrade ? "upgrade to " + run::target_of(result.state)
                          : result.state.playbook == playbook::kReload ? "config change"
                                                                       : result.state.playbook;
   text += fmt::format("| {} | {} {} |\n",
                       base::markdown_text(operation),
                       done ? "✅" : "❌",
-                      base::markdown_text(done ? "succeeded" : result.state.message));
-  for (const auto& step : result.steps) {
-    if (step.end == StepStatus::failed || step.end == StepStatus::incomplete)
-      text += fmt::format(
-          "| step {} | ❌ {} |\n", base::markdown_text(step.id), base::markdown_text(step.reason));
+                      base::markdown_text(done ? "succeeded" : run::message_of(result.state)));
+  for (const auto& step : result.whole_steps()) {
+    if (step.has_not_succeeded())
+      text += fmt::format("| step {} | ❌ {} |\n",
+                          base::markdown_text(result.name_of(step)),
+                          base::markdown_text(step.reason));
   }
   for (const auto& one : summarize(result.state).statements) {
-    if (one.tone == run::Tone::warning || one.topic == run::Topic::traffic)
+    using run::Topic;
+    if (one.tone == run::Tone::warning || one.topic == Topic::path || one.topic == Topic::traffic ||
+        one.topic == Topic::failure || one.topic == Topic::accepted)
       text += fmt::format("| {} | {} |\n", one.label(), base::markdown_text(one.text));
   }
   return text;

@@ -49,8 +49,9 @@ std::string with_command(const std::string& purpose, const std::string& command)
 std::string describe_ending(const run::RunState& state) {
   constexpr std::size_t kMaxLines = 20;
   const auto summary = summarize(state);
-  auto text = predicate_for(status_of(*state.reason));
-  if (!state.succeeded()) text += fmt::format(" ({})", id_of(*state.reason));
+  const auto result = *run::result_of(state);
+  auto text = predicate_for(status_of(result));
+  if (result != run::Reason::succeeded) text += fmt::format(" ({})", id_of(result));
   text += ": " + for_chat(summary.about(run::Topic::result).front());
   std::size_t lines = 0;
   for (const auto& [topic, tone, line] : summary.statements) {
@@ -60,19 +61,23 @@ std::string describe_ending(const run::RunState& state) {
       text += "\n" + for_chat(line);
     }
   }
-  if (state.phase == run::Phase::paused && !summary.next.empty())
+  if (run::can_resume(state) && !summary.next.empty())
     text += with_command(summary.next.front().purpose, summary.next.front().command);
   return text;
 }
 
 // Returns the rest of a sentence that begins with subject_of(). Empty: the event is not posted.
 std::string predicate_of(const run::Event& event, const run::RunState& state) {
-  if (event.is<run::RunStarted>()) return "was started by " + for_chat(state.user) + ".";
+  if (event.is<run::RunStarted>() && !run::is_later_hop(event.run))
+    return "was started by " + for_chat(state.user) + ".";
+  if (const auto* continued = event.as<run::PathContinued>(); continued && !continued->by.empty())
+    return "was resumed by " + for_chat(continued->by) + ".";
   if (const auto* resumed = event.as<run::RunResumed>())
     return "was resumed by " + for_chat(resumed->by) + ".";
   if (event.is<run::ApprovalRequested>()) {
     return predicate_for(run::Status::waiting) + ". " + for_chat(event.text) +
-           with_command("To approve", run::command_line(state.state_dir, {"resume", state.run}));
+           with_command("To approve",
+                        run::command_line(state.state_dir, {"resume", run::path_id_of(state.run)}));
   }
   if (const auto* given = event.as<run::ApprovalGiven>())
     return "was approved by " + for_chat(given->by) + ".";
@@ -80,7 +85,24 @@ std::string predicate_of(const run::Event& event, const run::RunState& state) {
     return predicate_for(run::Status::held) + " because " + for_chat(event.text);
   if (event.is<run::ServerExited>() || (event.is<run::ClusterSampled>() && !event.text.empty()))
     return "reports: " + for_chat(event.text);
-  return event.ending() != nullptr ? describe_ending(state) : std::string();
+  if (run::stops_run(event, state)) return describe_ending(state);
+  if (event.ending() == nullptr || !state.succeeded()) return {};
+  return "has reached " + for_chat(state.release) + ".";
+}
+
+// To a webhook, a path is one run, wherever it stops.
+std::string_view name_for_webhook(const run::Event& event, const run::RunState& state) {
+  if (event.is<run::PathContinued>()) return run::RunResumed::kName;
+  if (run::stops_run(event, state))
+    return run::can_resume(state) ? run::RunPaused::kName : run::RunFinished::kName;
+  return event.ending() != nullptr ? "hop_finished" : event.name();
+}
+
+std::uint64_t count_events_of_path(const run::RunState& state) {
+  std::uint64_t count = 0;
+  for (const auto* hop : run::attempts_of(state))
+    count += hop->path.events;
+  return count;
 }
 
 }  // namespace
@@ -106,16 +128,16 @@ std::optional<base::Json> notification_of(const run::Event& event, run::RunState
   if (predicate.empty()) return std::nullopt;
 
   auto json = base::Json::object({{"text", for_chat(subject_of(state)) + " " + predicate},
-                                  {"event", event.name()},
-                                  {"run", event.run},
-                                  {"seq", event.seq},
+                                  {"event", name_for_webhook(event, state)},
+                                  {"run", run::path_id_of(event.run)},
+                                  {"seq", count_events_of_path(state)},
                                   {"time", base::format_time(event.time)},
                                   {"cluster", state.cluster},
-                                  {"release", state.release},
+                                  {"release", run::target_of(state)},
                                   {"node", event.node}});
-  if (const auto* ending = event.ending()) {
-    json.set("reason", id_of(ending->reason));
-    json.set("exit_code", exit_code_of(ending->reason));
+  if (run::stops_run(event, state)) {
+    json.set("reason", id_of(*run::result_of(state)));
+    json.set("exit_code", exit_code_of(*run::result_of(state)));
   }
   return json;
 }

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "run/run_state.h"
 
 #include <atomic>
@@ -44,7 +44,7 @@ class Notifier {
   std::atomic<bool> is_finishing_ = false;
   std::atomic<bool> is_done_ = false;
   // Accessed only by the background thread until it is joined.
-  run::JournalReader reader_;
+  run::PathReader reader_;
   run::RunState state_;
   std::deque<std::string> waiting_;
   int rejections_ = 0;                   // times the oldest queued post was rejected

@@ -2,6 +2,7 @@
 #include "output/progress_state.h"
 
 #include "base/text.h"
+#include "output/run_result.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "run/control_request.h"
@@ -34,10 +35,12 @@ std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
   const auto* direction = state.request == run::ControlRequest::rollback ? "rollback from" : "to";
   const auto& heading = playbook::operation_of(state.steps).heading;
-  const auto change = heading.empty() ? fmt::format("{} {}", direction, state.release) : heading;
+  auto change = heading.empty() ? fmt::format("{} {}", direction, state.release) : heading;
+  if (!state.path.next_releases.empty() && !state.request)
+    change += ", then " + base::join(state.path.next_releases, ", ");
   return fmt::format("{}  {}",
                      terminal.paint(Color::bold, state.cluster + " " + change),
-                     terminal.paint(Color::dim, "run " + state.run));
+                     terminal.paint(Color::dim, "run " + run::path_id_of(state.run)));
 }
 
 std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {
@@ -45,14 +48,15 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
   if (state.request) return name_of(*state.request) + " in progress";  // no forecast available
   const auto all = state.steps.list.size();
   const auto done = all - state.remaining_steps().size();
-  const auto spent = base::format_duration(whole_seconds(now - state.started));
+  const auto spent = base::format_duration(whole_seconds(now - run::start_of(state)));
   const auto left = base::format_duration(whole_seconds(remaining_time(progress, now)));
-  return fmt::format("{}  {} of {} steps, {} elapsed, about {} left",
+  return fmt::format("{}  {} of {} steps, {} elapsed, about {} left{}",
                      terminal.paint(Color::green, progress_bar(done, all, 24)),
                      done,
                      all,
                      spent,
-                     left);
+                     left,
+                     state.path.next_releases.empty() ? "" : " in this hop");
 }
 
 // Unmet conditions come first and are not clipped, because they may end with a remedy.
@@ -174,6 +178,11 @@ void mark_starting_server_not_ready(ProgressState& progress) {
 }  // namespace
 
 void ProgressState::apply(const run::Event& event) {
+  // An attempt at a step counts even if it fails, or if natsctl is killed during it.
+  if (node_at_work && extends_attempt(event))
+    time_by_node[*node_at_work] += event.time - state.ended;
+  if (ends_attempt(event)) node_at_work.reset();
+
   run::apply(state, event);
   if (const auto* started = event.as<run::RunStarted>()) {
     servers = started->servers;
@@ -188,13 +197,13 @@ void ProgressState::apply(const run::Event& event) {
     conditions = waiting->conditions;
   } else if (event.is<run::StepStarted>()) {
     step_started = event.time;
+    node_at_work = event.node;
     is_step_skipped = false;
     conditions.clear();
     wait_text.clear();
   } else if (event.is<run::StepSkipped>()) {
     is_step_skipped = true;
   } else if (event.is<run::StepFinished>()) {
-    time_by_node[event.node] += event.time - step_started;
     correct_forecast(*this, event);
   }
 }

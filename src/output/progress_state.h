@@ -6,6 +6,7 @@
 #include "run/run_state.h"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,7 +25,8 @@ struct ProgressState {
   std::string wait_text;                              // what the current step is waiting for
   base::WallTime step_started;
   bool is_step_skipped = false;                           // the step was already applied
-  std::map<std::string, base::nanoseconds> time_by_node;  // time spent in finished steps
+  std::map<std::string, base::nanoseconds> time_by_node;  // time spent in its steps, in all hops
+  std::optional<std::string> node_at_work;                // of the step that is being executed
 
   void apply(const run::Event& event);
 };

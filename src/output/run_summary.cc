@@ -72,7 +72,8 @@ std::string summary_text(const ProgressState& progress, const Terminal& terminal
   for (auto [topic, tone, line] : summary.statements) {
     if (tone == run::Tone::detail || topic == run::Topic::follow_up) continue;
     if (topic == run::Topic::result) {
-      text += node_marks(progress, terminal) + result_text(line, *progress.state.reason, terminal);
+      if (!progress.state.path.is_between_hops) text += node_marks(progress, terminal);
+      text += result_text(line, *run::result_of(progress.state), terminal);
       continue;
     }
     if (topic == run::Topic::canary && has_many_errors && ++shown >= kMaxLinesOfCause) {
@@ -84,6 +85,15 @@ std::string summary_text(const ProgressState& progress, const Terminal& terminal
     text += wrap(line, terminal.width);
   }
   return text + follow_ups_text(summary, terminal.width);
+}
+
+std::string hop_text(const ProgressState& progress, const Terminal& terminal) {
+  const auto& state = progress.state;
+  if (!state.succeeded()) return {};
+  return node_marks(progress, terminal) +
+         result_text(state.message + ", " + run::describe_hop({state.release, &state}),
+                     run::Reason::succeeded,
+                     terminal);
 }
 
 std::string follow_ups_text(const run::Summary& summary, int width) {

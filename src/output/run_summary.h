@@ -18,6 +18,10 @@ namespace output {
 //   6 of 6 applications reconnected (8 of 8 instances); 3 of 3 streams are complete
 std::string summary_text(const ProgressState& progress, const Terminal& terminal);
 
+// Marks the end of a hop that others follow. The summary of the path has everything else, including
+// why a hop has not succeeded.
+std::string hop_text(const ProgressState& progress, const Terminal& terminal);
+
 // Returns the tasks that the run leaves to the operator, word-wrapped except for commands.
 std::string follow_ups_text(const run::Summary& summary, int width);
 

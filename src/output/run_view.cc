@@ -5,7 +5,6 @@
 #include "output/console.h"
 #include "output/event_format.h"
 #include "output/run_summary.h"
-#include "run/change_of_run.h"
 #include "run/control_request.h"
 #include "run/event_clock.h"
 
@@ -47,7 +46,8 @@ void RunView::show(const run::Event& event) {
       printer_.print(to_json(event).dump());
       break;
     case Output::json:
-      if (event.ending() != nullptr) printer_.print(events_to_json(events_).dump_pretty());
+      if (run::stops_run(event, progress_.state))
+        printer_.print(events_to_json(events_).dump_pretty());
       break;
     case Output::text:
       print_text(event);
@@ -82,7 +82,7 @@ void RunView::print_question() {
   const auto& state = progress_.state;
   if (format_ != Output::text) return print_error(run::describe_wait(state));
   printer_.print("To approve from another terminal:\n  " +
-                 run::command_line(state.state_dir, {"resume", state.run}));
+                 run::command_line(state.state_dir, {"resume", run::path_id_of(state.run)}));
 }
 
 bool RunView::should_print(const run::Event& event) const {
@@ -107,8 +107,10 @@ bool RunView::should_print(const run::Event& event) const {
 void RunView::print_text(const run::Event& event) {
   const auto& terminal = printer_.terminal();
   std::string text;
-  if (event.ending() != nullptr) {
+  if (run::stops_run(event, progress_.state)) {
     text = "\n" + summary_text(progress_, terminal);
+  } else if (event.ending() != nullptr) {
+    if (const auto hop = hop_text(progress_, terminal); !hop.empty()) text = "\n" + hop + "\n";
   } else if (const auto line = should_print(event) ? format_event(event, terminal) : std::nullopt) {
     last_line_ = event.time;
     // Truncate a failure to one line, since the summary prints it in full.
@@ -121,7 +123,7 @@ void RunView::print_text(const run::Event& event) {
   if (!text.empty()) printer_.print(text.substr(0, text.size() - 1));
 }
 
-base::Result<void> RunView::follow(run::JournalReader& reader,
+base::Result<void> RunView::follow(run::PathReader& reader,
                                    base::Clock& clock,
                                    const std::stop_token& stop,
                                    const std::function<bool()>& is_active) {
@@ -137,7 +139,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     for (const auto& event : *events) {
       event_clock.advance_to(event.time);
       show(event);
-      if (event.ending() != nullptr) return {};
+      if (run::stops_run(event, state)) return {};
       if (event.is<run::ClusterSampled>()) continue;
       unprinted = event.is<run::StepWaiting>() && last_line_ < event.time ? std::optional(event)
                                                                           : std::nullopt;
@@ -165,11 +167,19 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
 
 base::Json events_to_json(const std::vector<run::Event>& events) {
   const auto state = run::fold(events);
-  auto document = base::Json::object({{"run", state.run}});
-  document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
-  document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
-  document.set("text", state.message);
-  document.set("change", to_json(run::change_of(state)));
+  const auto result = run::result_of(state);
+  auto document = base::Json::object({{"run", run::path_id_of(state.run)}});
+  document.set("reason", result ? base::Json(id_of(*result)) : base::Json());
+  document.set("exit_code", result ? base::Json(exit_code_of(*result)) : base::Json());
+  document.set("text", run::message_of(state));
+  document.set("change", to_json(run::change_of_path(state)));
+  auto hops = base::Json::array();
+  for (const auto& hop : run::hops_of(state)) {
+    const auto reason = hop.state ? hop.state->reason : std::nullopt;
+    hops.push(base::Json::object({{"release", hop.release},
+                                  {"reason", reason ? base::Json(id_of(*reason)) : base::Json()}}));
+  }
+  document.set("hops", std::move(hops));
 
   const auto summary = summarize(state);
   document.set("impact", base::Json(summary.about(run::Topic::impact)));
@@ -185,7 +195,7 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("next", std::move(commands));
 
   auto found = base::Json::array();
-  for (const auto& finding : state.findings)
+  for (const auto& finding : summary.findings)
     found.push(to_json(finding));
   document.set("findings", std::move(found));
 

@@ -7,7 +7,7 @@
 #include "output/console.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 
 #include <cstdio>
 #include <functional>
@@ -52,7 +52,7 @@ class RunView {
   // Prints new events from `reader` as they are written. Returns after an event that stops the run,
   // when `is_active` returns false, or when `stop` is requested. In the last two cases, first
   // prints all events written so far.
-  base::Result<void> follow(run::JournalReader& reader,
+  base::Result<void> follow(run::PathReader& reader,
                             base::Clock& clock,
                             const std::stop_token& stop,
                             const std::function<bool()>& is_active);
@@ -73,7 +73,7 @@ class RunView {
   std::vector<run::Event> events_;  // collected only for Output::json
 };
 
-// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "impact", "follow_ups",
+// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "change", "hops", "impact", "follow_ups",
 // "summary", "next", "findings", "events"}. `next` lists the recovery options. Cluster samples are omitted.
 base::Json events_to_json(const std::vector<run::Event>& events);
 

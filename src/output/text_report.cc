@@ -5,7 +5,6 @@
 #include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/table.h"
-#include "run/change_of_run.h"
 
 #include <fmt/format.h>
 
@@ -25,32 +24,35 @@ std::string report_header(const RunResult& result, const run::Summary& summary, 
     if (!value.empty()) text += wrap_after(fmt::format("{:<9} ", label), value, width);
   };
 
-  add("run", state.run);
+  add("run", run::path_id_of(state.run));
   add("cluster", state.cluster);
-  const auto entry = run::change_of(state);
+  const auto entry = run::change_of_path(state);
   add("command", entry.command);
   add("release", describe_versions(entry));
   add("playbook", state.playbook);
   for (const auto& fact : facts_of_change(entry))
     add(fact.label, fact.text);
-  add("started", base::format_time(state.started));
-  add(state.reason ? "ended" : "as of", base::format_time(state.ended));
+  add("started", base::format_time(run::start_of(state)));
+  add(run::result_of(state) ? "ended" : "as of", base::format_time(state.ended));
   add("duration", base::format_seconds(result.took));
   add("result", describe_result(state));
   for (const auto& one : summary.statements) {
-    if (!is_in_footer(one.topic) && one.topic != run::Topic::follow_up)
-      add(one.topic == run::Topic::result ? "" : one.label(), one.text);
+    using run::Topic;
+    // The facts of the change include the accepted risks.
+    if (is_in_footer(one.topic) || one.topic == Topic::accepted || one.topic == Topic::follow_up)
+      continue;
+    add(one.topic == Topic::result || one.topic == Topic::path ? "" : one.label(), one.text);
   }
   for (const auto& step : result.steps) {
-    if (step.end != StepStatus::not_started && playbook::action_type(step.action).restarts_member())
+    if (playbook::action_type(step.action).restarts_member())
       add("restart", fmt::format("{} at {} UTC", step.node, time_of_day(step.started_at)));
   }
   for (const auto& change : state.changes)
     add("change", change);
   for (const auto& skipped : state.steps.skipped)
     add("skipped", skipped.node + ": " + skipped.reason);
-  for (const auto& finding : state.findings)
-    add(severity_in_run(finding, state), to_line(finding));
+  for (const auto& finding : summary.findings)
+    add(severity_in_run(finding, summary), to_line(finding));
   return text;
 }
 
@@ -58,20 +60,20 @@ std::string report_header(const RunResult& result, const run::Summary& summary, 
 std::string step_rows(const RunResult& result, int width) {
   Table table;
   table.heads = {"STEP", "RESULT", "DURATION", "GATE"};
-  for (const auto& step : result.steps) {
+  const auto steps = result.whole_steps();
+  for (const auto& step : steps) {
     const bool has_started = step.end != StepStatus::not_started;
-    table.rows.push_back({step.id,
-                          step_status_name(step.end),
+    table.rows.push_back({result.name_of(step),
+                          describe_step_result(step),
                           has_started ? base::format_seconds(step.took) : "",
                           step.gate});
   }
 
   const auto lines = format_table(table, {.width = width});
   auto text = lines.front() + "\n";
-  for (std::size_t i = 0; i < result.steps.size(); ++i) {
+  for (std::size_t i = 0; i < steps.size(); ++i) {
     text.append(base::trim(lines[i + 1])).append("\n");
-    if (const auto& reason = result.steps[i].reason; !reason.empty())
-      text += wrap(reason, width, 2);
+    if (const auto& reason = steps[i].reason; !reason.empty()) text += wrap(reason, width, 2);
   }
   return text;
 }

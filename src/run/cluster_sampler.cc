@@ -31,6 +31,13 @@ std::string summarize_changes(std::vector<std::string> news) {
   return base::join(news, "\n");
 }
 
+Measurements measure(const cluster::FlowTracker& flows) {
+  const auto delays = flows.consumer_delays();
+  return {flows.outages(),
+          delays.longest_of,
+          std::chrono::duration_cast<base::milliseconds>(delays.longest)};
+}
+
 }  // namespace
 
 ClusterSampler::ClusterSampler(Journal& journal,
@@ -44,6 +51,7 @@ ClusterSampler::ClusterSampler(Journal& journal,
             cluster::ServerStatuses written;
             cluster::LinkWatch links;
             std::vector<std::string> written_links;
+            Measurements written_measurements;
             auto due = clock.now();
             while (clock.wait(kComparisonInterval, stop)) {
               const auto now = latest();
@@ -55,7 +63,11 @@ ClusterSampler::ClusterSampler(Journal& journal,
               if (clock.now() < due && have_same_states(servers, written) && news.empty() &&
                   broken == written_links)
                 continue;
-              if (!journal.append_sample({servers, take_gaps(), broken}, std::move(news))) continue;
+              const auto measured = measure(flows);
+              ClusterSampled sample{servers, take_gaps(), broken};
+              if (measured != written_measurements) sample.measured = measured;
+              if (!journal.append_sample(std::move(sample), std::move(news))) continue;
+              written_measurements = measured;
               written_links = std::move(broken);
               due = clock.now() +
                     std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));

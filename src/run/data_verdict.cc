@@ -34,6 +34,7 @@ struct Comparison {
   bool has_smaller_stream = false;
   std::vector<std::string> differences = {};  // "stream APP/ORDERS no longer exists"; streams first
   std::vector<std::string> unchecked = {};    // not in the counts
+  std::vector<std::string> doubts = {};       // about acks that an exit may have erased
 };
 
 // Returns whether a stream or consumer that no server has reported may still exist.
@@ -105,6 +106,22 @@ bool is_unknown_before_takeover(const RunState& state,
          stream.leader == earlier->node_in_progress && stream.created <= earlier->at_stop->taken;
 }
 
+// A consumer with one replica in memory starts over when its server exits, and can pass its former
+// ack floor again within seconds. Returns the exit that may have caused that, or an empty string.
+// The baseline names the consumer's server only through a stream with one replica.
+std::string find_erasing_exit(const RunState& state,
+                              const cluster::JetStreamBaseline& start,
+                              const std::string& key) {
+  if (start.consumers.at(key).storage != cluster::Storage::one_memory) return {};
+  const auto stream = start.streams.find(key.substr(0, key.rfind('/')));
+  const bool is_host_known =
+      stream != start.streams.end() && stream->second.storage != cluster::Storage::replicated;
+  for (const auto& [node, exited] : state.exits) {
+    if (!is_host_known || node == stream->second.leader) return node + " " + describe(exited.exit);
+  }
+  return {};
+}
+
 void compare_consumers(Comparison& verdict,
                        const RunState& state,
                        const cluster::JetStreamBaseline& start,
@@ -124,6 +141,12 @@ void compare_consumers(Comparison& verdict,
           at->second.ack_floor < before.ack_floor
               ? " has a lower ack floor"
               : describe_acceptance(find_accepted_loss(state.accepted, key, before.storage, false));
+      if (const auto exit = find_erasing_exit(state, start, key); !exit.empty()) {
+        difference = fmt::format(" {} lost its acks, which it keeps in memory, when {}",
+                                 at->second.ack_floor < before.ack_floor ? "has" : "may have",
+                                 exit);
+        verdict.doubts.push_back(fmt::format("Consumer {}{}", key, difference));
+      }
     }
     if (!difference.empty())
       verdict.differences.push_back(fmt::format("consumer {}{}", key, difference));
@@ -238,7 +261,8 @@ DataVerdict compare_jetstream_data(const RunState& state) {
                       base::count_of(data.consumers, "consumer"),
                       data.messages_before,
                       data.messages_after,
-                      conclusion)};
+                      conclusion),
+          base::first_few(data.doubts, 2)};
 }
 
 }  // namespace run

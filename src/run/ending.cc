@@ -211,6 +211,8 @@ std::string describe_open_request(const Execution& run, const Outcome& outcome) 
   const auto open = run.options.pending_request ? run.options.pending_request() : std::nullopt;
   if (!open || open->request == ControlRequest::pause || open->request == run.state().request)
     return {};
+  if (open->request == ControlRequest::abort && leads_to_next_hop(run.state(), outcome.reason))
+    return {};  // it takes effect between the hops
   return fmt::format("The {} requested by {} was not carried out, because the run {} first.",
                      name_of(open->request),
                      open->by,

@@ -65,6 +65,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("predecessor", data.predecessor);
   field("paused_run", data.paused_run);
   field("is_rollback", data.is_rollback);
+  field("next_releases", data.next_releases);
 }
 
 void map_fields(HistoryExtended& data, auto&& field) {
@@ -94,10 +95,29 @@ void map_fields(probe::Gaps& data, auto&& field) {
   field("plain", data.plain);
 }
 
+void map_fields(cluster::Outages& data, auto&& field) {
+  field("longest_outage", data.longest);
+  field("outage_ongoing", data.is_ongoing);
+  field("outage_began_earlier", data.began_earlier);
+  field("longest_leaderless", data.longest_leaderless);
+  field("leaderless_stream", data.leaderless_stream);
+  field("unobserved", data.unobserved);
+  field("longest_silence", data.longest_silence);
+  field("silent_server", data.silent_server);
+  field("offline_for", data.offline_for);
+}
+
+void map_fields(Measurements& data, auto&& field) {
+  map_fields(data.outages, field);
+  field("paused_consumer", data.paused_consumer);
+  field("longest_pause", data.longest_pause);
+}
+
 void map_fields(ClusterSampled& data, auto&& field) {
   field("servers", data.servers);
   field("gaps", data.gaps);
   field("broken_links", data.broken_links);
+  field("measured", data.measured);
 }
 
 void map_fields(ServerProcess& data, auto&& field) {
@@ -223,14 +243,7 @@ void map_fields(Ending& data, auto&& field) {
   field("remedies", data.remedies);
   field("faulty_servers", data.faulty_servers);
   field("consumers", data.consumers);
-  field("longest_outage", data.outages.longest);
-  field("outage_ongoing", data.outages.is_ongoing);
-  field("outage_began_earlier", data.outages.began_earlier);
-  field("longest_leaderless", data.outages.longest_leaderless);
-  field("leaderless_stream", data.outages.leaderless_stream);
-  field("unobserved", data.outages.unobserved);
-  field("longest_silence", data.outages.longest_silence);
-  field("silent_server", data.outages.silent_server);
+  map_fields(data.outages, field);
   field("rollback_blocked", data.rollback.is_blocked);
   field("rollback_needs_repair", data.rollback.needs_repair);
   field("rollback_risks", data.rollback.risks);
@@ -244,6 +257,21 @@ void map_fields(RunPaused& data, auto&& field) {
 
 void map_fields(RunFinished& data, auto&& field) {
   map_fields(data.ending, field);
+}
+
+void map_fields(PathContinued& data, auto&& field) {
+  field("by", data.by);
+  field("controls", data.controls);
+  field("releases", data.releases);
+}
+
+void map_fields(PathStopped& data, auto&& field) {
+  field("reason", data.reason);
+  std::int64_t exit_code = exit_code_of(data.reason);  // as in an Ending
+  field("exit_code", exit_code);
+  field("by", data.by);
+  field("findings", data.findings);
+  field("risks", data.risks);
 }
 
 struct JsonWriter {

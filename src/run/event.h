@@ -75,9 +75,10 @@ struct RunStarted {
   std::map<std::string, base::milliseconds> forecast = {};  // estimated duration by step ID
   playbook::Steps steps = {};
   RunControls controls = {};
-  std::optional<RunRecord> predecessor = {};  // unfinished run that this run takes over
-  std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
-  bool is_rollback = false;                   // the run undoes an earlier one
+  std::optional<RunRecord> predecessor = {};    // unfinished run that this run takes over
+  std::optional<RunRecord> paused_run = {};     // run that stays paused during this run
+  bool is_rollback = false;                     // the run undoes an earlier one
+  std::vector<std::string> next_releases = {};  // the rest of the upgrade path (path.h)
 };
 
 // Facts for the run's history entry that no other event has.
@@ -113,6 +114,15 @@ struct BaselineRecorded {
   cluster::Baseline baseline = {};
 };
 
+// What the current process has measured so far. It has no other record of this if it is killed.
+struct Measurements {
+  cluster::Outages outages = {};
+  std::string paused_consumer = {};  // see ConsumerReport
+  base::milliseconds longest_pause{};
+
+  bool operator==(const Measurements&) const = default;
+};
+
 // A periodic sample of the cluster state, used only for display. Event::text has one line for each
 // stream or consumer that stalled or recovered since the previous sample (cluster/flow_tracker.h).
 struct ClusterSampled {
@@ -120,6 +130,7 @@ struct ClusterSampled {
   cluster::ServerStatuses servers = {};
   std::optional<probe::Gaps> gaps = {};        // delivery gaps since the last sample, if probing
   std::vector<std::string> broken_links = {};  // "A received nothing from B"
+  std::optional<Measurements> measured = {};   // set if they have changed
 };
 
 // A running server, as seen by monitoring and by its platform.
@@ -329,6 +340,24 @@ struct RunFinished {
   Ending ending = {};
 };
 
+// Records that a process leads the path from this hop to the next (path.h). Event::text says what
+// it is doing.
+struct PathContinued {
+  static constexpr std::string_view kName = "path_continued";
+  std::string by = {};                     // who has resumed the run; empty if it has not stopped
+  RunControls controls = {};               // settings in effect from now on
+  std::vector<std::string> releases = {};  // those that are still ahead
+};
+
+// Records that the path has stopped between two hops. Event::text says why.
+struct PathStopped {
+  static constexpr std::string_view kName = "path_stopped";
+  Reason reason = Reason::paused;
+  std::string by = {};                  // who asked for it
+  findings::Findings findings = {};     // that block the next hop
+  std::vector<std::string> risks = {};  // that must be accepted to continue
+};
+
 using EventData = std::variant<RunStarted,
                                HistoryExtended,
                                RecordChanged,
@@ -357,7 +386,9 @@ using EventData = std::variant<RunStarted,
                                HoldEnded,
                                RunPaused,
                                RunResumed,
-                               RunFinished>;
+                               RunFinished,
+                               PathContinued,
+                               PathStopped>;
 
 struct Event {
   std::uint64_t seq = 0;  // starts at 1, without gaps

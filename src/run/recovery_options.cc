@@ -140,6 +140,70 @@ std::string describe_node_state(const RunState& state, const std::string& node) 
   return "on " + (version.empty() ? "the previous version" : version);
 }
 
+// The arguments of each command, after its purpose.
+using Choices = std::vector<std::pair<std::string, Arguments>>;
+
+void offer_acceptance(Choices& choices, const Arguments& command, const Arguments& risks) {
+  if (risks.empty()) return;
+  choices.emplace_back(risks.size() == 1 ? "To accept the risk" : "To accept the risks",
+                       accepting(command, risks));
+}
+
+void offer_rollback(Choices& choices, const RunState& hop, const std::string& purpose) {
+  const auto verdict = assess_rollback(hop, hop.ending.rollback);
+  if (verdict < Rollback::after_repair || !is_rollback_worth_offering(hop)) return;
+  const auto& risks = hop.ending.rollback.risks;
+  choices.emplace_back(fmt::format("{}{}{}",
+                                   purpose,
+                                   risks.empty() ? "" : " anyway",
+                                   verdict == Rollback::after_repair ? " once fixed" : ""),
+                       accepting({"rollback", path_id_of(hop.run)}, risks));
+}
+
+Choices choices_between_hops(const RunState& state) {
+  const auto result = result_of(state);
+  if (result == Reason::succeeded || result == Reason::superseded) return {};
+  const auto run = path_id_of(state.run);
+  Choices choices;
+  if (can_resume(state)) {
+    choices.emplace_back(result == Reason::hop_refused ? "To continue once fixed" : "To continue",
+                         Arguments{"resume", run});
+    if (state.path.stop) offer_acceptance(choices, {"resume", run}, state.path.stop->risks);
+    choices.emplace_back("To abort the run", Arguments{"abort", run});
+  } else {
+    choices.emplace_back("To start again", state.arguments);
+  }
+  if (const auto* reached = last_reached_hop(state))
+    offer_rollback(choices, *reached, "To roll back the last hop");
+  return choices;
+}
+
+Choices choices_in_hop(const RunState& state) {
+  if (state.succeeded()) return {};
+  const auto run = path_id_of(state.run);
+  const bool is_finished = state.phase == Phase::finished;
+  const auto continue_args = is_finished ? state.arguments : Arguments{"resume", run};
+  const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
+  Choices choices;
+  if (!is_finished || is_worth_repeating(state)) {
+    choices.emplace_back(continue_label(state), continue_args);
+    // A run pauses with Reason::findings only if a rollback was refused.
+    offer_acceptance(choices,
+                     state.reason == Reason::findings ? Arguments{"rollback", run} : continue_args,
+                     state.ending.risks);
+    if (is_locked)
+      choices.emplace_back("If the other run has died",
+                           append_arguments(continue_args, {"--take-over"}));
+  }
+  if (is_locked) return choices;
+
+  if (!is_finished && state.request != ControlRequest::abort)
+    choices.emplace_back(abort_label(state), Arguments{"abort", run});
+  offer_rollback(
+      choices, state, is_later_hop(state.run) ? "To roll back this hop" : "To roll back");
+  return choices;
+}
+
 }  // namespace
 
 std::string command_line(const std::string& state_dir, Arguments arguments) {
@@ -191,40 +255,11 @@ Rollback assess_rollback(const RunState& state, const RollbackObstacles& obstacl
 std::vector<RecoveryOption> recovery_options(const RunState& state) {
   if (state.run.empty()) return {};
   auto options = remedy_options(allowed_remedies(state), state.cluster_arguments, state.state_dir);
-  if (state.succeeded()) return options;
-  const auto add = [&](std::string purpose, Arguments arguments) {
+  for (auto& [purpose, arguments] :
+       state.path.is_between_hops ? choices_between_hops(state) : choices_in_hop(state))
     options.push_back(
         {std::move(purpose),
          command_line(state.state_dir, with_sudo_password(state, std::move(arguments)))});
-  };
-
-  const bool is_finished = state.phase == Phase::finished;
-  const auto continue_args = is_finished ? state.arguments : Arguments{"resume", state.run};
-  const Arguments roll_back = {"rollback", state.run};
-  const bool can_continue = !is_finished || is_worth_repeating(state);
-
-  if (can_continue) add(continue_label(state), continue_args);
-  if (can_continue && !state.ending.risks.empty()) {
-    // A run pauses with Reason::findings only if a rollback was refused.
-    add(state.ending.risks.size() == 1 ? "To accept the risk" : "To accept the risks",
-        accepting(state.reason == Reason::findings ? roll_back : continue_args,
-                  state.ending.risks));
-  }
-
-  const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
-  if (is_locked && can_continue)
-    add("If the other run has died", append_arguments(continue_args, {"--take-over"}));
-  if (is_locked) return options;
-
-  if (!is_finished && state.request != ControlRequest::abort)
-    add(abort_label(state), {"abort", state.run});
-  const auto verdict = assess_rollback(state, state.ending.rollback);
-  if (verdict < Rollback::after_repair || !is_rollback_worth_offering(state)) return options;
-  const auto& risks = state.ending.rollback.risks;
-  add(fmt::format("To roll back{}{}",
-                  risks.empty() ? "" : " anyway",
-                  verdict == Rollback::after_repair ? " once fixed" : ""),
-      accepting(roll_back, risks));
   return options;
 }
 
@@ -233,16 +268,18 @@ std::string describe_wait(const RunState& state) {
   if (!state.question) return {};
   return fmt::format("{} To approve: {}",
                      state.question->text,
-                     command_line(state.state_dir, {"resume", state.run}));
+                     command_line(state.state_dir, {"resume", path_id_of(state.run)}));
 }
 
 std::string describe_servers(const RunState& state) {
-  if (state.reason == Reason::superseded) return "This run will make no further changes.";
-  if (state.ever_touched.empty()) return "Nothing was changed.";
+  if (result_of(state) == Reason::superseded) return "This run will make no further changes.";
+  // An earlier hop has restarted the servers, even if this one has not.
+  const bool is_first_hop = !is_later_hop(state.run);
+  if (is_first_hop && state.ever_touched.empty()) return "Nothing was changed.";
   if (auto progress = playbook::describe_progress(state.steps, state.done, state.undo))
     return *std::move(progress);
 
-  if (const auto footprint = state.footprint(); !footprint.has_applied_change)
+  if (const auto footprint = state.footprint(); is_first_hop && !footprint.has_applied_change)
     return describe_unchanged_servers(footprint);
 
   std::map<std::string, std::vector<std::string>> nodes_by_state;

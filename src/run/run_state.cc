@@ -175,6 +175,10 @@ struct Transition {
     }
   }
 
+  void operator()(const PathContinued&) const {}  // see apply_to_path()
+
+  void operator()(const PathStopped&) const {}
+
   void operator()(const StepSkipped&) const {}
 
   void operator()(const StepWaiting&) const {}
@@ -523,6 +527,8 @@ RunRecord record_of(const RunState& state) {
 }
 
 void apply(RunState& state, const Event& event) {
+  apply_to_path(state, event);
+  apply_to_interruptions(state, event);
   state.ended = event.time;
   std::visit(Transition{state, event}, event.data);
 }

@@ -8,7 +8,9 @@
 #include "playbook/step.h"
 #include "run/event.h"
 #include "run/exit_code.h"
+#include "run/interruptions.h"
 #include "run/node_phase.h"
+#include "run/path.h"
 
 #include <cstdint>
 #include <map>
@@ -115,6 +117,9 @@ struct RunState {
   // operator that resuming will count as approval. If natsctl was killed instead, the operator
   // never saw that notice, so this field is unset and the resumed run asks for approval again.
   std::optional<std::string> unanswered;
+
+  PathState path;
+  Interruptions interruptions;
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <random>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -83,6 +84,22 @@ Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now
 
   auto run =
       fmt::format("{}-{}-{}", format_timestamp(now), to_directory_name(cluster), random_suffix());
+  TRY(create_run_directory(run));
+  return run;
+}
+
+// A process that was killed may have left the directory, without a journal.
+Result<std::string> RunStore::add_hop(const std::string& path) {
+  std::error_code failure;
+  int number = 2;
+  while (fs::exists(journal_of(hop_id_of(path, number)), failure))
+    ++number;
+  auto run = hop_id_of(path, number);
+  TRY(create_run_directory(run));
+  return run;
+}
+
+Result<void> RunStore::create_run_directory(const std::string& run) const {
   TRY(base::create_own_directory(run_directory(run)));
 
   // Restrict access, because server arguments in the plan can contain passwords.
@@ -90,7 +107,7 @@ Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now
   fs::permissions(run_directory(run), fs::perms::owner_all, failure);
   if (failure)
     return Error(ErrorCode::io, run_directory(run).string() + ": chmod 700: " + failure.message());
-  return run;
+  return {};
 }
 
 std::vector<std::string> RunStore::runs() const {
@@ -103,15 +120,21 @@ std::vector<std::string> RunStore::runs() const {
   return result;
 }
 
+std::vector<std::string> RunStore::paths() const {
+  auto all = runs();
+  std::erase_if(all, is_later_hop);
+  return all;
+}
+
 Result<std::string> RunStore::find(const std::string& id) const {
-  const auto all = runs();
+  const auto all = paths();
   if (all.empty())
     return Error(ErrorCode::not_found, fmt::format("{}: no runs found", directory_.string()));
   if (id.empty()) return all.back();
 
   std::vector<std::string> matches;
   for (const auto& run : all) {
-    if (run == id) return run;
+    if (run == path_id_of(id)) return run;
     if (run.contains(id)) matches.push_back(run);
   }
   if (matches.size() == 1) return matches.front();
@@ -137,6 +160,16 @@ Result<StateLock> RunStore::lock(const std::string& cluster, const LockHolder& h
   return Error(ErrorCode::refused, "this cluster's lock is held by " + lock.error().what);
 }
 
+Result<StateLock> RunStore::lock_path(const std::string& run, const std::string& holder) const {
+  auto lock = StateLock::take(path_directory(run) / "lock", {holder, path_id_of(run)});
+  if (lock || lock.error().code != ErrorCode::refused) {
+    clear_request(run);
+    return lock;
+  }
+  return Error(ErrorCode::refused,
+               fmt::format("run {} is being executed by {}", path_id_of(run), lock.error().what));
+}
+
 std::vector<LockHolder> RunStore::holders() const {
   std::vector<LockHolder> found;
   std::error_code failure;
@@ -156,24 +189,35 @@ std::optional<LockHolder> RunStore::holder_of_run(const std::string& run) const 
   return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
-std::vector<std::string> RunStore::active_runs() const {
-  std::vector<std::string> active;
-  for (const auto& holder : holders()) {
-    if (!holder.run.empty()) active.push_back(holder.run);
+std::optional<LockHolder> RunStore::holder_of_path(const std::string& run) const {
+  if (auto holder = StateLock::holder_of(path_directory(run) / "lock")) return holder;
+  // An earlier natsctl, or one that cannot create the file, holds only the cluster's lock.
+  for (auto& holder : holders()) {
+    if (path_id_of(holder.run) == path_id_of(run)) return std::move(holder);
   }
-  std::ranges::sort(active);
-  return active;
+  return std::nullopt;
+}
+
+std::vector<std::string> RunStore::active_runs() const {
+  std::set<std::string> active;
+  for (const auto& holder : holders()) {
+    if (!holder.run.empty()) active.insert(path_id_of(holder.run));
+  }
+  for (const auto& run : paths()) {  // between two hops, no cluster is locked
+    if (StateLock::holder_of(path_directory(run) / "lock")) active.insert(run);
+  }
+  return {active.begin(), active.end()};
 }
 
 bool RunStore::is_active(const std::string& run) const {
-  return holder_of_run(run).has_value();
+  return holder_of_path(run).has_value();
 }
 
 Result<void> RunStore::write_request(const std::string& run,
                                      ControlRequest request,
                                      const std::string& by) const {
   return base::write_file(
-      run_directory(run) / "request", name_of(request) + "\n" + by, base::FileMode::secret);
+      path_directory(run) / "request", name_of(request) + "\n" + by, base::FileMode::secret);
 }
 
 Result<void> RunStore::write_approval(const std::string& run,
@@ -184,7 +228,7 @@ Result<void> RunStore::write_approval(const std::string& run,
 }
 
 std::optional<RequestReceived> RunStore::pending_request(const std::string& run) const {
-  const auto [name, by] = read_two_lines(run_directory(run) / "request");
+  const auto [name, by] = read_two_lines(path_directory(run) / "request");
   const auto request = parse_control_request(name);
   if (!request) return std::nullopt;
   return RequestReceived{.request = *request, .from_elsewhere = true, .by = by};
@@ -199,7 +243,7 @@ std::optional<ApprovalGiven> RunStore::pending_approval(const std::string& run,
 
 void RunStore::clear_request(const std::string& run) const {
   std::error_code failure;
-  fs::remove(run_directory(run) / "request", failure);
+  fs::remove(path_directory(run) / "request", failure);
   fs::remove(run_directory(run) / "approval", failure);
 }
 

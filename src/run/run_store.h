@@ -24,6 +24,10 @@
 //           report.html    written at the end
 //           request        pending request from `natsctl pause`, `abort` or `rollback`
 //           approval       the operator's answer to an --approve prompt
+//           lock           held by the process that executes the run, also between two hops
+//
+// Each later hop of a path (path.h) has a directory too. The report, the request and the lock belong
+// to the whole path, and are in that of the first hop.
 namespace run {
 
 namespace fs = std::filesystem;
@@ -41,9 +45,14 @@ class RunStore {
   // in creation order: if two runs start within one second, the later timestamp is advanced.
   base::Result<std::string> add(const std::string& cluster, base::WallTime now);
 
-  std::vector<std::string> runs() const;  // oldest first
+  // Like add(), for the next hop of the path. Requires its lock.
+  base::Result<std::string> add_hop(const std::string& path);
 
-  // Resolves a run ID or a unique prefix of one; an empty `id` returns the latest run.
+  std::vector<std::string> runs() const;   // oldest first, with each hop
+  std::vector<std::string> paths() const;  // the same without later hops: the operator's runs
+
+  // Resolves a run ID or a unique part of one to the ID of its path; an empty `id` returns the
+  // latest.
   base::Result<std::string> find(const std::string& id) const;
 
   fs::path directory() const { return directory_; }
@@ -58,20 +67,26 @@ class RunStore {
     return run_directory(run) / "next-plan.yaml";
   }
 
-  fs::path report_of(const std::string& run) const { return run_directory(run) / "report.html"; }
+  fs::path report_of(const std::string& run) const { return path_directory(run) / "report.html"; }
 
   // Takes the state lock of a cluster. `cluster` is any text that identifies it. If another process
   // holds the lock, fails with ErrorCode::refused and identifies that process.
   base::Result<StateLock> lock(const std::string& cluster, const LockHolder& holder) const;
 
-  // Return the process that has locked the cluster, or that executes the run.
+  // Takes the lock of the run's path, and discards any request to an earlier process. Fails like
+  // lock().
+  base::Result<StateLock> lock_path(const std::string& run, const std::string& holder) const;
+
+  // Return the process that has locked the cluster, that executes exactly this hop, or that executes
+  // any part of its path.
   std::optional<LockHolder> holder_of_cluster(const std::string& cluster) const;
   std::optional<LockHolder> holder_of_run(const std::string& run) const;
+  std::optional<LockHolder> holder_of_path(const std::string& run) const;
 
-  // Returns the runs that a process is executing, oldest first.
+  // Returns the paths that a process is executing, oldest first.
   std::vector<std::string> active_runs() const;
 
-  // Returns whether a natsctl process is executing the run.
+  // Returns whether a natsctl process is executing the run's path.
   bool is_active(const std::string& run) const;
 
   // Like is_active(), but also true while any process is about to start or resume a run.
@@ -93,6 +108,9 @@ class RunStore {
   void clear_request(const std::string& run) const;  // also clears a pending approval
 
  private:
+  fs::path path_directory(const std::string& run) const { return run_directory(path_id_of(run)); }
+
+  base::Result<void> create_run_directory(const std::string& run) const;
   fs::path lock_of(const std::string& cluster) const;
   std::vector<LockHolder> holders() const;
 

@@ -54,7 +54,7 @@ bool is_rolled_back(Reason reason) {
 }
 
 Status status_of(const RunState& state, bool is_active) {
-  if (state.reason) return status_of(*state.reason);
+  if (const auto result = result_of(state)) return status_of(*result);
   if (!is_active) return Status::killed;
   return state.question ? Status::waiting : state.hold ? Status::held : Status::running;
 }
@@ -69,7 +69,7 @@ std::string subject_of(const RunState& state) {
     return fmt::format("The command {} on {}", state.command, state.cluster);
   switch (playbook::release_change_of(state.steps)) {
     case playbook::ReleaseChange::any:
-      return fmt::format("The upgrade of {} to {}", state.cluster, state.release);
+      return fmt::format("The upgrade of {} to {}", state.cluster, target_of(state));
     case playbook::ReleaseChange::downgrade:
       return fmt::format("The downgrade of {} to {}", state.cluster, state.release);
     case playbook::ReleaseChange::none:

@@ -9,6 +9,8 @@
 #include "run/status.h"
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -42,7 +44,8 @@ std::vector<std::string> describe_exits(const RunState& state) {
   };
 
   std::vector<Exits> kinds;
-  for (const auto& [node, exited] : state.exits) {
+  for (const auto& [node, exited] :
+       attempts_of(state) | std::views::transform(&RunState::exits) | std::views::join) {
     const auto text = describe_exit(node, exited);
     auto kind = std::ranges::find(kinds, text, &Exits::text);
     if (kind == kinds.end()) kind = kinds.insert(kind, {text});
@@ -93,13 +96,39 @@ std::string describe_traffic(const std::optional<probe::ProbeResult>& traffic) {
       gap(traffic->plain));
 }
 
-std::vector<std::string> describe_outages(const RunState& state) {
-  const auto& outages = state.ending.outages;
+std::string describe_broken_link(const RunState& state) {
+  const std::pair<const std::string, BrokenLink>* worst = nullptr;
+  for (const auto* hop : attempts_of(state)) {
+    for (const auto& link : hop->broken_links) {
+      if (worst == nullptr || link.second.longest > worst->second.longest) worst = &link;
+    }
+  }
+  if (worst == nullptr) return {};
+  const auto longest = worst->second.longest;
+  return fmt::format(
+      "For {}, {}, so messages and requests across that link may have failed",
+      longest < std::chrono::seconds(1) ? "a moment" : "at least " + in_whole_seconds(longest),
+      worst->first);
+}
+
+std::string describe_unwatched_time(const RunState& state) {
+  constexpr auto kMaxShortGap = std::chrono::seconds(5);  // an outage that short is not unusual
+  base::nanoseconds unwatched{};
+  for (const auto* hop : attempts_of(state))
+    unwatched += hop->interruptions.unwatched;
+  if (unwatched <= kMaxShortGap) return {};
+  return fmt::format(
+      "natsctl was killed, and did not watch the cluster for {}; streams and consumers may have "
+      "paused for longer than it has seen",
+      in_whole_seconds(unwatched));
+}
+
+std::vector<std::string> describe_outages(const RunState& state, const cluster::Outages& outages) {
   std::vector<std::string> lines;
   if (outages.longest > base::nanoseconds()) {
     const auto duration =
         in_whole_seconds(std::chrono::ceil<std::chrono::seconds>(outages.longest));
-    lines.push_back(outages.is_ongoing && state.reason
+    lines.push_back(outages.is_ongoing && result_of(state)
                         ? "R1 and R2 streams have been offline for up to " + duration +
                               ", and still are"
                         : "R1 and R2 streams were offline for up to " + duration);
@@ -110,38 +139,151 @@ std::vector<std::string> describe_outages(const RunState& state) {
     lines.push_back(fmt::format("Stream {} had no leader for at least {}",
                                 outages.leaderless_stream,
                                 in_whole_seconds(outages.longest_leaderless)));
-  const auto link = std::ranges::max_element(
-      state.broken_links, {}, [](const auto& one) { return one.second.longest; });
-  if (link != state.broken_links.end()) {
-    const auto longest = link->second.longest;
-    lines.push_back(fmt::format(
-        "For {}, {}, so messages and requests across that link may have failed",
-        longest < std::chrono::seconds(1) ? "a moment" : "at least " + in_whole_seconds(longest),
-        link->first));
-  }
+  lines.push_back(describe_broken_link(state));
   if (outages.unobserved > base::milliseconds())
     lines.push_back(
         fmt::format("natsctl could not see the cluster for {}; any outage in that time is unknown",
                     in_whole_seconds(outages.unobserved)));
+  lines.push_back(describe_unwatched_time(state));
   return lines;
 }
 
 std::vector<std::string> describe_earlier_failures(const RunState& state) {
+  std::vector<Event> failures;
+  for (const auto* hop : attempts_of(state)) {
+    failures.append_range(hop->failures);
+    failures.append_range(hop->interruptions.failed_stops);
+  }
+  std::ranges::stable_sort(failures, {}, &Event::time);
+  // The result states the failure that has stopped the run.
+  if (!failures.empty() && result_of(state) &&
+      (failures.back().step.empty() ? failures.back().time == state.ended
+                                    : state.failed && message_of(state).contains(state.message)))
+    failures.pop_back();
+
   std::vector<std::string> lines;
-  for (const auto& failure : state.failures) {
-    if (&failure == &state.failures.back() && state.failed && state.reason) break;  // the result
-    lines.push_back(fmt::format("At {} UTC, step {} failed: {}",
-                                base::format_time(failure.time).substr(11, 8),
-                                failure.step,
-                                failure.text.substr(0, failure.text.find('\n'))));
+  for (const auto& failure : failures) {
+    lines.push_back(
+        fmt::format("At {} UTC, {}: {}",
+                    base::format_time(failure.time).substr(11, 8),
+                    failure.step.empty() ? "the run stopped" : "step " + failure.step + " failed",
+                    failure.text));
   }
   return lines;
 }
 
 std::string state_result(const RunState& state) {
-  if (!state.reason) return "natsctl was killed, or it was still running when this was written";
-  return state.message +
-         (state.succeeded() ? ", " + in_whole_seconds(state.ended - state.started) : "");
+  const auto result = result_of(state);
+  if (!result) return "natsctl was killed, or it was still running when this was written";
+  if (result != Reason::succeeded) return message_of(state);
+  return fmt::format("{}, {}{}",
+                     message_of(state),
+                     in_whole_seconds(state.ended - start_of(state)),
+                     has_several_hops(state) ? " for the whole path" : "");
+}
+
+// Returns, for example, "Path: 2.10.27 → 2.11.17 (35s) → 2.12.15 (not started)".
+std::string describe_path(const RunState& state) {
+  if (!has_several_hops(state)) return {};
+  auto text = "Path: " + base::join(change_of_path(state).from, ", ");
+  for (const auto& hop : hops_of(state)) {
+    const auto result = describe_hop(hop);
+    text += fmt::format(" → {} ({})", hop.release, result.empty() ? "unfinished" : result);
+  }
+  return text;
+}
+
+std::optional<probe::ProbeResult> total_traffic(const RunState& state) {
+  std::optional<probe::ProbeResult> total;
+  for (const auto* hop : attempts_of(state)) {
+    const auto& traffic = hop->ending.traffic;
+    if (traffic && total) *total += *traffic;
+    if (!total) total = traffic;
+  }
+  return total;
+}
+
+ConsumerReport total_consumers(const RunState& state, const Measurements& measured) {
+  ConsumerReport total{measured.paused_consumer, measured.longest_pause};
+  for (const auto* hop : attempts_of(state))
+    total.disconnected.append_range(hop->ending.consumers.disconnected);
+  if (state.reason) total.stalled = state.ending.consumers.stalled;
+  return total;
+}
+
+void add_statements(Summary& summary,
+                    Topic topic,
+                    Tone tone,
+                    const std::vector<std::string>& texts) {
+  for (const auto& text : texts) {
+    if (!text.empty() || topic == Topic::result) summary.statements.push_back({topic, tone, text});
+  }
+}
+
+// Returns what one hop has verified. Each hop compares the cluster with its own start.
+std::vector<Statement> state_verification(const RunState& hop) {
+  if (!hop.reason) return {};
+  Summary summary;
+  const auto& ending = hop.ending;
+  const auto data = compare_jetstream_data(hop);
+  if (hop.succeeded() || is_rolled_back(ending.reason)) {
+    std::vector verified = {
+        describe_reconnected_applications(ending.applications, !ending.consumers.stalled.empty()),
+        data.brief};
+    std::erase(verified, "");
+    add_statements(summary, Topic::verified, Tone::plain, {base::join(verified, "; ")});
+  }
+  add_statements(summary, Topic::consumers, Tone::warning, {data.lost_acks});
+  add_statements(summary, Topic::canary, Tone::plain, ending.canary);
+  add_statements(summary, Topic::jetstream, Tone::detail, {data.full});
+  return summary.statements;
+}
+
+// A statement names its hop, unless it is true of all that have verified anything.
+void add_verifications(Summary& summary, const RunState& state) {
+  std::vector<std::pair<std::string, std::vector<Statement>>> by_release;
+  for (const auto* hop : attempts_of(state)) {
+    if (hop == &state || hop->succeeded() || !hop->exits.empty())
+      by_release.emplace_back(hop->release, state_verification(*hop));
+  }
+  for (const auto& [release, statements] : by_release) {
+    for (auto statement : statements) {
+      const bool is_common = std::ranges::all_of(by_release, [&](const auto& other) {
+        return std::ranges::contains(other.second, statement.text, &Statement::text);
+      });
+      if (is_common && &statements != &by_release.front().second) continue;
+      if (!is_common && !statement.text.starts_with(' '))
+        statement.text.insert(0, fmt::format("Hop to {}: ", release));
+      summary.statements.push_back(std::move(statement));
+    }
+  }
+}
+
+// Each hop repeats the preflight checks.
+void add_findings(Summary& summary, const RunState& state) {
+  std::set<std::string> of_earlier_hops;
+  for (const auto* hop : attempts_of(state)) {
+    summary.accepted.add_all(hop->accepted.entries);
+    for (const auto& finding : hop->findings) {
+      if (!of_earlier_hops.contains(to_line(finding))) summary.findings.push_back(finding);
+    }
+    for (const auto& finding : hop->findings)
+      of_earlier_hops.insert(to_line(finding));
+  }
+  if (state.path.stop) findings::append(summary.findings, state.path.stop->findings);
+}
+
+// Those of a hop replace those of the one before, unless it has restarted no server.
+std::vector<std::string> list_follow_ups(const RunState& state) {
+  if (!state.reason) return {};
+  auto tasks = state.ending.follow_ups;
+  if (const auto* reached = last_reached_hop(state);
+      reached != nullptr && reached != &state && state.nodes.empty() && !state.has_recovered_node) {
+    for (const auto& task : reached->ending.follow_ups) {
+      if (!std::ranges::contains(tasks, task)) tasks.push_back(task);
+    }
+  }
+  return tasks;
 }
 
 }  // namespace
@@ -154,42 +296,50 @@ std::vector<std::string> Summary::about(Topic topic) const {
   return texts;
 }
 
+std::string describe_hop(const Hop& hop) {
+  if (hop.state == nullptr) return "not started";
+  const auto& state = *hop.state;
+  if (state.succeeded()) return in_whole_seconds(state.path.hop_ended - state.started);
+  return state.reason ? word_for(status_of(*state.reason)) : "";
+}
+
 Summary summarize(const RunState& state) {
   Summary summary{{}, recovery_options(state)};
   const auto add = [&](Topic topic, Tone tone, const std::vector<std::string>& texts) {
-    for (const auto& text : texts) {
-      if (!text.empty() || topic == Topic::result)
-        summary.statements.push_back({topic, tone, text});
-    }
+    add_statements(summary, topic, tone, texts);
   };
-  // Only the totals of an earlier stop still hold.
-  const auto& totals = state.ending;
-  const auto now = state.reason ? totals : Ending();
-  const auto data = state.reason ? compare_jetstream_data(state) : DataVerdict();
-  const bool is_settled = state.succeeded() || is_rolled_back(now.reason);
-  const bool has_stalls = !now.consumers.stalled.empty();
+  const auto result = result_of(state);
+  const auto measured = measurements_of(state);
+  const auto consumers = total_consumers(state, measured);
+  const auto traffic = total_traffic(state);
+  const bool has_loss = traffic && traffic->handover.lost > 0;
+  if (has_loss) {
+    summary.traffic_failure = fmt::format("{} lost", traffic->handover.lost);
+  } else if (traffic && result == Reason::messages_lost) {
+    summary.traffic_failure = state.message;
+  }
+  add_findings(summary, state);
 
-  add(Topic::impact, Tone::warning, now.impact);
+  if (state.reason) add(Topic::impact, Tone::warning, state.ending.impact);
   add(Topic::result, Tone::plain, {state_result(state)});
-  if (!state.succeeded() && (!playbook::members_of(state.steps).empty() ||
-                             playbook::describe_progress(state.steps, state.done, state.undo)))
+  add(Topic::path, Tone::plain, {describe_path(state)});
+  if (result != Reason::succeeded &&
+      (!playbook::members_of(state.steps).empty() ||
+       playbook::describe_progress(state.steps, state.done, state.undo)))
     add(Topic::servers, Tone::plain, {describe_servers(state)});
-  std::vector verified = {describe_reconnected_applications(now.applications, has_stalls),
-                          data.brief};
-  std::erase(verified, "");
-  if (is_settled) add(Topic::verified, Tone::plain, {base::join(verified, "; ")});
-  add(Topic::outage, Tone::warning, describe_outages(state));
+  add(Topic::outage, Tone::warning, describe_outages(state, measured.outages));
   add(Topic::consumers,
-      has_stalls ? Tone::warning : Tone::plain,
-      {describe_consumer_impact(now.consumers)});
-  if (is_settled) add(Topic::clients, Tone::plain, {state.balance});
+      consumers.stalled.empty() ? Tone::plain : Tone::warning,
+      {describe_consumer_impact(consumers)});
+  add_verifications(summary, state);
+  if (state.succeeded() || (state.reason && is_rolled_back(*state.reason)))
+    add(Topic::clients, Tone::plain, {state.balance});
   add(Topic::exit, Tone::warning, describe_exits(state));
-  add(Topic::canary, Tone::plain, now.canary);
-  const bool has_loss = totals.traffic && totals.traffic->handover.lost > 0;
-  add(Topic::traffic, has_loss ? Tone::warning : Tone::detail, {describe_traffic(totals.traffic)});
-  add(Topic::jetstream, Tone::detail, {data.full});
+  add(Topic::traffic, has_loss ? Tone::warning : Tone::detail, {describe_traffic(traffic)});
   add(Topic::failure, Tone::detail, describe_earlier_failures(state));
-  add(Topic::follow_up, Tone::plain, now.follow_ups);
+  add(Topic::accepted, Tone::detail, summary.accepted.entries);
+  add(Topic::follow_up, Tone::plain, list_follow_ups(state));
+  std::ranges::stable_sort(summary.statements, {}, &Statement::topic);
   return summary;
 }
 

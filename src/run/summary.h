@@ -14,6 +14,7 @@ namespace run {
 enum class Topic {
   impact,
   result,
+  path,
   servers,
   verified,
   outage,
@@ -24,6 +25,7 @@ enum class Topic {
   traffic,
   jetstream,
   failure,
+  accepted,
   follow_up
 };
 
@@ -31,6 +33,7 @@ enum class Topic {
 constexpr auto names_of(Topic) {
   return std::to_array<std::string_view>({"impact",
                                           "result",
+                                          "path",
                                           "servers",
                                           "verified",
                                           "outage",
@@ -41,6 +44,7 @@ constexpr auto names_of(Topic) {
                                           "traffic",
                                           "jetstream",
                                           "failure",
+                                          "accepted",
                                           "follow-up"});
 }
 
@@ -61,12 +65,18 @@ struct Statement {
 struct Summary {
   std::vector<Statement> statements;  // ordered by topic; exactly one is the result
   std::vector<RecoveryOption> next;
+  findings::Findings findings = {};  // of all hops
+  findings::Acceptances accepted = {};
+  std::string traffic_failure = {};  // why the traffic probe has failed, if it has: "2 lost"
 
   std::vector<std::string> about(Topic topic) const;
 };
 
-// Covers the whole run, across pauses and resumes. Without a final event, it states only what the
-// journal shows so far. `state` must include the cluster samples.
+// Covers the whole run, across its hops, pauses and resumes. Without a final event, it states only
+// what the journal shows so far. `state` must include the cluster samples.
 Summary summarize(const RunState& state);
+
+// Returns how a hop has ended, such as "35s" or "rolled back"; empty if it has not.
+std::string describe_hop(const Hop& hop);
 
 }  // namespace run

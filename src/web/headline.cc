@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "web/headline.h"
 
+#include "output/event_format.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -22,6 +23,8 @@ std::string as_sentence(const std::string& text) {
 std::string predicate_of(const PageState& page, Status status) {
   const auto& state = page.state();
   const auto* failed = page.failed_step();
+  if (state.path.is_between_hops)
+    return status == Status::failed ? "failed between two hops" : predicate_for(status);
   if (status == Status::running) {
     if (state.request == run::ControlRequest::rollback) return "is being rolled back";
     if (state.request) return "is being aborted";
@@ -48,10 +51,22 @@ std::string describe_current_step(const PageState& page) {
   return fmt::format("The {} step is in progress.", step->action);
 }
 
+// No samples are journaled between two hops.
+std::vector<std::string> describe_wait_for_hop(const run::RunState& state) {
+  if (!state.succeeded()) return {};
+  std::vector sentences = {
+      fmt::format("The servers are shown as they were when they reached {}.", state.release)};
+  if (state.path.message != state.message)
+    sentences.push_back(fmt::format(
+        "At {} UTC, natsctl began {}.", output::time_of_day(state.ended), state.path.message));
+  return sentences;
+}
+
 std::vector<std::string> details_of(const PageState& page, Status status) {
   const auto& state = page.state();
   switch (status) {
     case Status::running:
+      if (state.path.is_between_hops) return describe_wait_for_hop(state);
       return {describe_progress(state), describe_current_step(page)};
     case Status::waiting:
       return {as_sentence(state.question->text), output::describe_server_to_approve(page.progress)};
@@ -78,7 +93,8 @@ Headline headline_of(const PageState& page) {
                     .details = details_of(page, status)};
   std::erase(headline.details, "");
   if (status == Status::held) headline.cause = *state.hold;
-  if (status == Status::failed || page.failed_step() != nullptr) headline.cause = state.message;
+  if (status == Status::failed || page.failed_step() != nullptr)
+    headline.cause = run::message_of(state);
   return headline;
 }
 

@@ -3,6 +3,7 @@
 
 #include "web/headline.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string_view>
 #include <vector>
@@ -75,8 +76,8 @@ std::string metrics_text(const PageState& page) {
   Gauges gauges(state.cluster);
   gauges.begin("run_info", "Run ID, target version and playbook.")
       .add(1,
-           {label("run", state.run),
-            label("release", state.release),
+           {label("run", run::path_id_of(state.run)),
+            label("release", run::target_of(state)),
             label("playbook", state.playbook)});
 
   gauges.begin("run_state", "1 for the run's current state, 0 for all other states.");
@@ -84,14 +85,20 @@ std::string metrics_text(const PageState& page) {
   for (const auto name : kStatusNames)
     gauges.add(name == status, {label("state", name)});
   gauges.begin("run_start_time_seconds", "Start time of the run, in seconds since the Unix epoch.")
-      .add(std::chrono::floor<std::chrono::seconds>(state.started.time_since_epoch()).count());
+      .add(std::chrono::floor<std::chrono::seconds>(run::start_of(state).time_since_epoch())
+               .count());
 
+  const auto hops = run::hops_of(state);
+  gauges.begin("run_hops", "Total number of releases on the run's path.").add(hops.size());
+  gauges.begin("run_hops_done", "Number of completed hops.")
+      .add(std::ranges::count_if(
+          hops, [](const auto& hop) { return hop.state != nullptr && hop.state->succeeded(); }));
   const auto steps = state.steps.list.size();
-  gauges.begin("run_steps", "Total number of steps in the run.").add(steps);
+  gauges.begin("run_steps", "Total number of steps in the current hop.").add(steps);
   gauges.begin("run_steps_done", "Number of completed steps.")
       .add(steps - state.remaining_steps().size());
   const auto [changed, members] = count_changed_members(state);
-  gauges.begin("run_nodes", "Total number of nodes that the run changes.").add(members);
+  gauges.begin("run_nodes", "Total number of nodes that the current hop changes.").add(members);
   gauges.begin("run_nodes_done", "Number of completed nodes.").add(changed);
   add_node_gauges(gauges, page);
   return gauges.text();

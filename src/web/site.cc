@@ -6,7 +6,7 @@
 #include "base/units.h"
 #include "net/ssh_command.h"
 #include "run/control_request.h"
-#include "run/journal.h"
+#include "run/path_reader.h"
 #include "web/document.h"
 #include "web/metrics.h"
 #include "web/page_data.h"
@@ -28,7 +28,7 @@ constexpr std::chrono::seconds kHeartbeatInterval{3};  // lets both ends detect 
 
 // Applies new events to the page, and checks whether a process is still executing the run.
 base::Result<void> update_page_state(PageState& page,
-                                     run::JournalReader& reader,
+                                     run::PathReader& reader,
                                      const run::RunStore& store,
                                      const std::string& run) {
   const auto read = [&]() -> base::Result<bool> {
@@ -37,11 +37,12 @@ base::Result<void> update_page_state(PageState& page,
       page.apply(event);
     return !events.empty();
   };
+  const auto has_stopped = [&] { return run::result_of(page.state()).has_value(); };
   const bool has_changed = TRY(read());
   const bool may_be_active = has_changed || page.is_active;
-  page.is_active = !page.state().reason && may_be_active && store.is_active(run);
+  page.is_active = !has_stopped() && may_be_active && store.is_active(run);
   // The process may have written its last event and exited since the first read.
-  if (!page.is_active && TRY(read())) page.is_active = !page.state().reason;
+  if (!page.is_active && TRY(read())) page.is_active = !has_stopped();
   page.pending = page.is_active ? store.pending_request(run) : std::nullopt;
   return {};
 }
@@ -85,10 +86,11 @@ Site::~Site() {
   std::filesystem::remove(url_file_, ignored);
 }
 
-void Site::show(const std::string& run) {
+bool Site::show(const std::string& run) {
   const std::lock_guard lock(mutex_);
-  run_ = run;
+  const auto previous = std::exchange(run_, run::path_id_of(run));
   changed_.notify_all();
+  return previous != run_;
 }
 
 std::string Site::url(Role role) const {
@@ -112,7 +114,7 @@ base::Result<std::filesystem::path> Site::write_urls() {
 
 void Site::follow(const std::stop_token& stop) {
   std::string run;
-  std::optional<run::JournalReader> reader;
+  std::optional<run::PathReader> reader;
   PageState page;
   base::nanoseconds interval = kMinUpdateInterval;
   for (bool is_last = false; !is_last;) {
@@ -154,7 +156,7 @@ std::shared_ptr<const Site::Snapshot> Site::next_snapshot(
   std::unique_lock lock(mutex_);
   // Directly after show(), the latest snapshot is still that of another run.
   changed_.wait_for(lock, kHeartbeatInterval, [&] {
-    return has_ended_ || (latest_ != known && latest_->run == run_);
+    return has_ended_ || (latest_ != known && run::path_id_of(latest_->run) == run_);
   });
   return has_ended_ && latest_ == known ? nullptr : latest_;
 }

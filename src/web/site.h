@@ -43,7 +43,8 @@ class Site {
   ~Site();
 
   // Selects the run to show. Open pages switch over once the run has written its first event.
-  void show(const std::string& run);
+  // Returns false if this run, or another hop of its path, was already selected.
+  bool show(const std::string& run);
 
   std::string url(Role role = Role::controller) const;  // see Access::url()
 
@@ -56,7 +57,7 @@ class Site {
 
  private:
   struct Snapshot {
-    std::string run = {};
+    std::string run = {};  // the current hop
     base::Json data = {};
     std::string event = {};  // the data as a server-sent event
     std::string metrics = {};

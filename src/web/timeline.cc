@@ -71,7 +71,8 @@ void Timeline::Meter::read(const cluster::ServerStatus& status) {
 }
 
 void Timeline::apply(const run::Event& event, const playbook::ActionType& action) {
-  // Another process continues the run, after a pause or after natsctl was killed.
+  if (event.is<run::PathContinued>() || event.is<run::PathStopped>()) return;
+  // The next hop begins, or another process continues the run, after a pause or after natsctl was killed.
   const auto silence = previous_event_ ? event.time - *previous_event_ : base::nanoseconds{};
   if (is_stopped_ || event.is<run::RunResumed>() || silence > kLongestSilence) {
     resumptions_.push_back(now_);
@@ -82,8 +83,11 @@ void Timeline::apply(const run::Event& event, const playbook::ActionType& action
   is_stopped_ = event.ending() != nullptr;
 
   if (const auto* started = event.as<run::RunStarted>()) {
-    nodes_ = started->servers;
-    if (!started->temp_node.empty()) nodes_.push_back(started->temp_node);
+    auto nodes = started->servers;
+    nodes.push_back(started->temp_node);
+    for (const auto& node : nodes) {
+      if (!node.empty() && !std::ranges::contains(nodes_, node)) nodes_.push_back(node);
+    }
   } else if (const auto* sample = event.as<run::ClusterSampled>()) {
     add_sample(*sample);
   } else if (!action.concerns_temp_node()) {
@@ -141,7 +145,9 @@ Json Timeline::to_json() const {
 
   auto clients = Json::array();
   for (std::size_t index = 0; index < nodes_.size(); ++index) {
-    const auto of_node = [index](const Point& point) { return point.clients.at(index); };
+    const auto of_node = [index](const Point& point) {
+      return index < point.clients.size() ? point.clients[index] : 0;  // a later hop has added it
+    };
     clients.push(Json::object(
         {{"node", nodes_[index]}, {"values", curve(points_, stride, of_node, last_value)}}));
   }

@@ -104,10 +104,11 @@ void Scenario::check_other_outputs() {
     return event.ending() && event.ending()->reason != run::Reason::superseded;
   });
   if (last == events_.rend() || !holds({"output", "report  "})) return;
-  const auto journal = std::ranges::find_if(
-      journals_, [&](const auto& one) { return one.first.parent_path().filename() == last->run; });
+  const auto journal = std::ranges::find_if(journals_, [&](const auto& one) {
+    return one.first.parent_path().filename() == run::path_id_of(last->run);
+  });
   REQUIRE(journal != journals_.end());
-  const auto events = run::load_journal(journal->first);
+  const auto events = run::load_path(journal->first);
   if (!events) return;  // the scenario has damaged it
 
   run::RunState state;
