@@ -45,14 +45,16 @@ function patch(parent, children) {
 const symbol = () => el("span", { class: "symbol", "aria-hidden": true });
 const hint = (...text) => el("span", { class: "hint" }, ...text);
 const countOf = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
-const dateOf = (time, more) => new Date(time).toLocaleString("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", ...more });
+// All times are in UTC, like those in natsctl's messages.
+const dateOf = (time, more) =>
+  new Date(time).toLocaleString("en-GB", { timeZone: "UTC", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", ...more });
 const definitions = (rows) => rows.map(([name, text]) => [el("dt", {}, name), el("dd", {}, text)]).flat();
 
 const about = (topic) => run.summary.filter((statement) => statement.topic === topic).map(({ text }) => text);
 
 // The other statements have cards of their own.
 function summaryLines() {
-  const isShown = ({ topic, detail }) => !detail && topic !== "follow-up" && !(topic === "result" && run.cause);
+  const isShown = ({ topic, detail }) => !detail && topic !== "follow-up" && topic !== "path" && !(topic === "result" && run.cause);
   return run.summary.filter(isShown).map(({ text, warning }) => el("p", warning ? { class: "warning" } : {}, text));
 }
 
@@ -82,6 +84,8 @@ function renderHero() {
     el("span", {}, isLive ? "● Live from natsctl" : isStale ? "Not connected" : "Report by natsctl"),
   ]);
   patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" ")), summaryLines()]);
+  patch(byId("hops"), run.hops.map(({ release, state, label }) =>
+    el("li", { "data-state": state }, symbol(), el("b", {}, release), " ", hint(label))));
   const { done, all, unit } = run.progress ?? {};
   patch(byId("progress"), run.active && unit ? [
     el("progress", { max: all, value: done, "aria-label": "Progress" }),
@@ -159,13 +163,14 @@ function stepRow(step) {
     el("span", {}, el("b", {}, step.action), " ", hint(run.meanings[step.action], step.gate && ` · gate ${step.gate}`)),
     hint(!isPlain && `${step.result}, `, step.took),
     unmetConditions(step),
+    step.earlier_errors?.map((error) => el("pre", {}, `An earlier attempt failed: ${error}`)),
     step.text && el(step.state === "failed" ? "pre" : "p", {}, step.text));
 }
 
 function stepGroup(group) {
   const isOpen = group.state === "active" || group.state === "failed";
   return el("details", { "data-state": group.state, "data-open": isOpen, ...(isOpen && { open: "" }) },
-    el("summary", {}, symbol(), el("b", {}, group.title),
+    el("summary", {}, symbol(), el("span", {}, el("b", {}, group.title), " ", group.hop && hint(`to ${group.hop}`)),
       hint(group.state === "failed" && "failed, ", `${group.done} of ${countOf(group.all, "step")}`, group.took && `, ${group.took}`)),
     el("ol", {}, group.steps.map(stepRow)));
 }
@@ -173,9 +178,9 @@ function stepGroup(group) {
 function renderRecord() {
   const others = run.findings.filter(({ severity }) => severity !== "accepted");
   const history = run.history.map(({ time, what, by }) => [dateOf(time, { second: "2-digit" }), by ? `${what} by ${by}` : what]);
-  const measured = [["Test traffic", about("traffic")], ["JetStream", about("jetstream")]].filter(([, texts]) => texts.length > 0);
+  const measured = [["Test traffic", about("traffic").join("\n")], ["JetStream", about("jetstream").join("\n")]].filter(([, text]) => text);
   patch(byId("record"), [
-    el("section", {}, el("h2", {}, "Activity"), el("dl", {}, definitions(history))),
+    el("section", {}, el("h2", {}, "Activity ", hint("in UTC")), el("dl", {}, definitions(history))),
     el("section", {}, el("h2", {}, "Details"), el("dl", {}, definitions([...measured, ...run.record]))),
     others.length > 0 && el("section", { class: "findings" }, el("h2", {}, "Findings"), shortList(others.map(finding))),
   ]);

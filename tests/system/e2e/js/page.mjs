@@ -10,7 +10,7 @@ const [scenario, place, argument] = process.argv.slice(2);
 const url = place.startsWith("http:") ? new URL(place) : pathToFileURL(place);
 
 const browser = await launch();
-const page = await browser.newPage({ viewport: LAPTOP });
+const page = await browser.newPage({ viewport: LAPTOP, timezoneId: "Asia/Tokyo" });
 page.setDefaultTimeout(90_000);
 const problems = [];
 page.on("pageerror", (error) => problems.push(error.message));
@@ -53,9 +53,18 @@ async function endTheHold() {
   rmSync(argument);
 }
 
+// Returns where Pause is on a phone.
+async function placeOfPause() {
+  await page.setViewportSize(PHONE);
+  const box = await page.getByRole("button", { name: "Pause" }).boundingBox();
+  assert(box.height >= 44);
+  await page.setViewportSize(LAPTOP);
+  return box;
+}
+
 async function showsSuccess() {
   await headline("The upgrade of demo to 2.10.29 succeeded");
-  await shows(page.locator("header"), /2\.10\.27 → 2\.10\.29[^]*Duration[^]*Started by\s+\S+@/);
+  await shows(page.locator("header"), /2\.10\.27 → 2\.10\.29[^]*Duration[^]*UTC[^]*Started by\s+\S+@/);
   for (const name of ["A", "B"]) await shows(server(name), /done\s+2\.10\.29 was 2\.10\.27\s+healthy · \d+ client/);
   await shows(server("C"), /removed[^]*temporary/);
   await shows(section("Activity"), /Approved after [AB] by the web page \(127\.0\.0\.1\)/);
@@ -67,8 +76,11 @@ async function showsSuccess() {
 const scenarios = {
   async upgrade() {
     await page.goto(url.href);
+    await headline("is on hold");
+    const place = await placeOfPause();
     await endTheHold();
     await headline("is waiting for approval");
+    assert.deepEqual(await placeOfPause(), place);
     await shows(section("Servers"), /pending\s+2\.10\.27/);
     await isAccessible();
     // Only the keyboard: a look at the question of Abort, and then the approval.
