@@ -44,4 +44,9 @@ base::Result<void> Context::pause(base::nanoseconds duration) const {
   return {};
 }
 
+base::Result<cluster::SystemAccount*> Context::system() const {
+  if (auto* system = poller.system()) return system;
+  return base::Error(base::ErrorCode::refused, "natsctl has no access to the system account");
+}
+
 }  // namespace actions

@@ -79,6 +79,9 @@ struct Context {
 
   // Blocks for `duration`, to pace requests. Returns ErrorCode::canceled if a stop was requested.
   base::Result<void> pause(base::nanoseconds duration) const;
+
+  // Returns the client of the system account, or ErrorCode::refused if natsctl has no access.
+  base::Result<cluster::SystemAccount*> system() const;
 };
 
 struct Manual;  // defined in common/manual_commands.h

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/common/best_effort.h"
 #include "actions/jetstream/for_each_group.h"
 #include "base/first_few.h"
 #include "cluster/io/leaders.h"
@@ -37,13 +38,15 @@ constexpr base::nanoseconds kElectionTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kSubscribeTimeout = std::chrono::seconds(2);  // by a new leader
 
 // Asks the stream leaders to step down and waits for new leaders. Returns the names of the streams
-// whose leader stepped down. Skips streams in accounts that natsctl cannot access.
+// whose leader stepped down. Skips streams that natsctl cannot access, or that have a damaged replica.
 Result<std::set<std::string>> change_leaders(const Context& context, const Groups& streams) {
   cluster::StreamAccess access(context.plan, context.poller);
   std::mutex mutex;
   std::set<std::string> changed;
   const auto change = [&](const cluster::RaftGroupView& stream) -> Result<void> {
-    if (!access.check(stream) || !(*access.api(stream))->step_down(stream)) return {};
+    if (!access.check(stream)) return {};
+    if (auto asked = context.run.disruptions().step_down(context, access, stream); !asked)
+      return asked.error().code == ErrorCode::canceled ? asked : Result<void>();
     const auto has_new_leader = [&] {
       const auto info = access.info(stream);
       const auto leader = info ? (*info)["cluster"]["leader"].text() : "";
@@ -58,11 +61,6 @@ Result<std::set<std::string>> change_leaders(const Context& context, const Group
 
   TRY(for_each_group(context, "moving leaders", streams, Concurrency::requests, change));
   return changed;
-}
-
-std::string format_stream_names(const std::set<std::string>& names) {
-  constexpr std::size_t kMaxNames = 5;
-  return base::first_few({names.begin(), names.end()}, kMaxNames);
 }
 
 // Waits until the subscriptions exist again on any server. The new leader may never subscribe if
@@ -135,7 +133,7 @@ StepResult compare_and_repair_interest(Context& context) {
       return failure;
     }
 
-    base::report_progress(format_stream_names(now) + ": leadership transferred");
+    base::report_progress(name_groups(now) + ": leadership transferred");
     moved.insert(now.begin(), now.end());
     TRY(wait_for_leaders(context, members, missing));
   }
@@ -144,7 +142,7 @@ StepResult compare_and_repair_interest(Context& context) {
   context.add_note(
       fmt::format("{} missed messages because some servers were unaware of the stream's "
                   "subscriptions; a leadership transfer restored the subscriptions",
-                  format_stream_names(moved)));
+                  name_groups(moved)));
   return {};
 }
 

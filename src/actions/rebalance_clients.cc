@@ -81,8 +81,8 @@ class Rebalance {
         return Error(ErrorCode::refused,
                      rules::with_releases("only {kick-request} can move individual clients"));
     }
-    if (context_.poller.system()) return {};
-    return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+    TRY(context_.system());
+    return {};
   }
 
   // Counts the members' clients. First drains the temporary node, which is about to be removed and
@@ -127,9 +127,6 @@ class Rebalance {
                         const std::vector<nats::ConnInfo>& closed) {
     int disconnected = 0;
     while (disconnected < count) {
-      if (context_.clock.now() >= mover_.deadline())
-        return Error(ErrorCode::timeout, "clients are moving too slowly");
-
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       // Keep the initial list when moving by rate. Otherwise, clients that are still reconnecting
       // would make the rest of their application look unsafe to move.
@@ -161,22 +158,13 @@ class Rebalance {
   Result<void> move(const std::string& node,
                     const std::vector<nats::ConnInfo>& batch,
                     const clients::Connections& all) {
-    using Requirement = clients::ExpectedClients::Requirement;
-    std::vector<nats::ConnInfo> clients;
-    for (const auto& connection : all)
-      clients.push_back(connection.client);
-    TRY(expect_reconnects(context_, batch, clients, Requirement::every_instance));
-
-    const auto arrivals = mover_.move(node, batch, all);
-    if (!arrivals) return Error(arrivals.error()).in(node);
-    if (!arrivals->missing.empty()) {
+    const auto arrivals = TRY(mover_.move_and_record(node, batch, all));
+    if (!arrivals.missing.empty()) {
       return Error(ErrorCode::timeout,
                    "some clients have not reconnected yet: " +
-                       clients::describe_applications(arrivals->missing));
+                       clients::describe_applications(arrivals.missing));
     }
-    if (!mover_.moves_by_rate()) TRY(confirm_reconnects(context_, batch));
-
-    returned_clients_ += arrivals->returned - arrivals->moved;
+    returned_clients_ += arrivals.returned - arrivals.moved;
     if (returned_clients_ <= kMaxReturnedClients) return {};
     return Error(ErrorCode::refused,
                  "clients reconnect to the same server, possibly because they have no other URL");

@@ -45,11 +45,10 @@ Result<base::Json> request_move(const Context& context,
                                 const std::string& verb,
                                 const cluster::RaftGroupView& stream,
                                 const base::Json& payload = {}) {
-  auto* system = context.poller.system();
-  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
-  return system->request(
-      fmt::format("$JS.API.ACCOUNT.STREAM.{}.{}.{}", verb, stream.account_id(), stream.stream),
-      payload);
+  return TRY(context.system())
+      ->request(
+          fmt::format("$JS.API.ACCOUNT.STREAM.{}.{}.{}", verb, stream.account_id(), stream.stream),
+          payload);
 }
 
 class Evacuation {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/common/disruptions.h"
 #include "actions/failure.h"
 #include "actions/jetstream/scaled_group.h"
 #include "findings/finding.h"
@@ -43,6 +44,9 @@ class RunServices {
 
   // Journals whether the step's server may be evicted now, with a sentence for the operator.
   virtual base::Result<void> record_eviction_safety(bool is_safe, const std::string& text) = 0;
+
+  // Returns the object that sends all step-downs and disconnects. Any thread may call this.
+  virtual Disruptions& disruptions() = 0;
 };
 
 // For actions on a temporary node or a sandbox, which need neither a journal nor a quorum. Refuses
@@ -67,11 +71,14 @@ class OutsideRun : public RunServices {
     return needs_run();
   }
 
+  Disruptions& disruptions() override { return disruptions_; }
+
  private:
   base::Error needs_run() const;
 
   const plan::Plan& plan_;
   const playbook::Step& step_;
+  Disruptions disruptions_;
 };
 
 }  // namespace actions

@@ -18,6 +18,7 @@
 #include "commands/release_path.h"
 #include "commands/run_controls.h"
 #include "commands/run_report.h"
+#include "commands/same_cluster.h"
 #include "commands/stop_conditions.h"
 #include "commands/traffic.h"
 #include "commands/unfinished_run.h"
@@ -344,10 +345,7 @@ Result<run::Outcome> run_with_watchers(run::Runner& runner,
       *context.flows,
       [&] { return context.poller.cached(); },
       [&] { return traffic.take_gaps(); });
-  run::ConsumerRecovery consumer_recovery(
-      context.plan, context.poller, *context.flows, context.clock, [&] {
-        return runner.holds_lease();
-      });
+  run::ConsumerRecovery consumer_recovery(context, [&] { return runner.holds_lease(); });
   context.consumer_recovery = &consumer_recovery;
   return start(runner);
 }
@@ -473,7 +471,7 @@ Result<ActiveRun> acquire_state_lock(const Session& session) {
   const auto& settings = session.settings;
   auto store = settings.store();
   auto holder = fmt::format("natsctl {}, process {}", settings.command, ::getpid());
-  auto lock = TRY(store.lock(session.cluster_identity(), {.description = holder, .run = ""}));
+  auto lock = TRY(store.lock(state_lock_name(session), {.description = holder, .run = ""}));
   return ActiveRun{
       .store = std::move(store), .lock = std::move(lock), .holder = std::move(holder), .run = {}};
 }

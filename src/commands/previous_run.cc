@@ -1,25 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/previous_run.h"
 
-#include "commands/execute_run.h"
+#include "commands/same_cluster.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
 #include "run/path_reader.h"
 
-#include <algorithm>
-
 namespace commands {
-
-namespace {
-
-bool share_a_server(const plan::Plan& one, const plan::Plan& other) {
-  return std::ranges::any_of(one.nodes, [&](const plan::Node& node) {
-    const auto* same = other.find(node.name);
-    return same != nullptr && same->client == node.client;
-  });
-}
-
-}  // namespace
 
 bool has_taken_effect(const run::RunState& state) {
   return run::changed_the_cluster(state) || state.succeeded();
@@ -34,20 +21,14 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
     if (!events) continue;  // a run with an unreadable journal cannot be resumed
     auto state = run::fold(*events);
     if (state.command != "upgrade" || state.paused_run || !has_taken_effect(state)) continue;
-    const auto previous = load_plan_of_run(store, state);
-    if (previous && !share_a_server(plan, *previous)) continue;
-    if (const auto earlier = read_target(store, *id);
-        earlier && *earlier && !may_be_same_cluster(**earlier, target))
-      continue;
+    if (!may_be_same_cluster(store, state, plan, target)) continue;
     return store.holder_of_run(*id) ? std::nullopt : std::optional(std::move(state));
   }
   return {};
 }
 
 std::optional<run::RunState> find_previous_run(const Session& session) {
-  const auto* target = session.target();
-  return find_previous_run(
-      session.settings.store(), session.plan, target ? target->stored() : StoredTarget());
+  return find_previous_run(session.settings.store(), session.plan, session.stored_target());
 }
 
 std::optional<run::RunState> find_open_path(const Session& session) {
@@ -65,7 +46,7 @@ base::Result<void> abandon_run(const Session& session,
                                const std::string& successor) {
   const auto store = session.settings.store();
   const auto lock =
-      TRY(store.lock(session.cluster_identity(), {.description = "natsctl upgrade", .run = run}));
+      TRY(store.lock(state_lock_name(session), {.description = "natsctl upgrade", .run = run}));
   auto journal = TRY(run::Journal::reopen(store.journal_of(run), *session.clock));
   TRY(journal.append({.text = "taken over by run " + run::path_id_of(successor),
                       .data = run::RunFinished{{.reason = run::Reason::superseded}}}));

@@ -15,6 +15,7 @@
 #include "commands/operations/recovery_restart.h"
 #include "commands/previous_run.h"
 #include "commands/run_controls.h"
+#include "commands/same_cluster.h"
 #include "commands/unfinished_run.h"
 #include "commands/web_page.h"
 #include "commands/window.h"
@@ -130,7 +131,7 @@ int verify_start(const Session& session, const RunOptions& options) {
   if (const auto url = webhook_url(controls_from(options, options.inherited)); !url)
     return output::fail(settings.output, run::Reason::usage_error, url.error().what);
   // Fail early if another run is active, because the checks would only report its side effects.
-  const auto holder = settings.store().holder_of_cluster(session.cluster_identity());
+  const auto holder = find_lock_holder(session);
   if (!holder) return run::kSuccess;
   return output::fail(
       settings.output,

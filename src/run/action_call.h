@@ -71,6 +71,8 @@ class StepRunner::ActionCall final : actions::RunServices {
     return record(EvictionSafetyChanged{is_safe}, text);
   }
 
+  actions::Disruptions& disruptions() override { return *runner_.context_.disruptions; }
+
   base::Result<void> record(EventData data, const std::string& text = {}) {
     const auto& step = context.step;
     return runner_.recorder_.record(

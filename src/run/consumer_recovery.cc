@@ -25,15 +25,12 @@ bool can_list_clients(const cluster::Sample& sample) {
 
 }  // namespace
 
-ConsumerRecovery::ConsumerRecovery(const plan::Plan& plan,
-                                   cluster::Poller& poller,
-                                   cluster::FlowTracker& flows,
-                                   base::Clock& clock,
-                                   std::function<bool()> may_act)
-    : plan_(plan),
-      poller_(poller),
-      flows_(flows),
-      clock_(clock),
+ConsumerRecovery::ConsumerRecovery(const RunnerContext& context, std::function<bool()> may_act)
+    : plan_(context.plan),
+      poller_(context.poller),
+      flows_(*context.flows),
+      clock_(context.clock),
+      disruptions_(*context.disruptions),
       may_act_(std::move(may_act)),
       thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
@@ -108,8 +105,8 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
   for (const auto& client : stalled) {
     if (!system || !may_act_()) return;
     if (!is_due(client)) continue;
-    const auto kicked = system->request_server(
-        now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
+    const auto kicked = disruptions_.disconnect(
+        *system, {client.node, now.find(client.node)->varz->server_id, client.cid});
     base::log::info(
         "a pull request for consumer {} was lost; disconnecting client {} from server {}: {}",
         client.consumer,
@@ -124,7 +121,7 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
       if (other.node == client.node && other.cid == client.cid)
         disconnected_at_[other.inbox] = clock_.now();
     }
-    if (kicked) disconnected_.push_back(client.name);
+    if (kicked && *kicked) disconnected_.push_back(client.name);
   }
 }
 

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/clock.h"
 #include "clients/inbox_history.h"
-#include "cluster/flow_tracker.h"
-#include "cluster/io/poller.h"
-#include "plan/plan.h"
-#include "run/event.h"
+#include "run/runner_context.h"
 
 #include <functional>
 #include <map>
@@ -29,13 +25,8 @@ namespace run {
 class ConsumerRecovery {
  public:
   // Starts watching for stalled consumers. Clients are disconnected only while `may_act` returns
-  // true. That callback runs on the background thread. The referenced objects must outlive this
-  // object.
-  ConsumerRecovery(const plan::Plan& plan,
-                   cluster::Poller& poller,
-                   cluster::FlowTracker& flows,
-                   base::Clock& clock,
-                   std::function<bool()> may_act);
+  // true. That callback runs on the background thread. `context` must outlive this object.
+  ConsumerRecovery(const RunnerContext& context, std::function<bool()> may_act);
 
   void begin_step();
 
@@ -55,6 +46,7 @@ class ConsumerRecovery {
   cluster::Poller& poller_;
   cluster::FlowTracker& flows_;
   base::Clock& clock_;
+  actions::Disruptions& disruptions_;
   const std::function<bool()> may_act_;
   clients::InboxHistory inboxes_;  // used only by the background thread
 

@@ -278,6 +278,7 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
   ending.follow_ups.push_back(describe_open_request(run, outcome));
   std::erase(ending.follow_ups, "");
 
+  if (outcome.is_recorded) TRY(run.steps.record_disruptions());
   const auto data = outcome.is_final ? EventData(RunFinished{ending}) : RunPaused{ending};
   if (outcome.is_recorded) TRY(run.recorder.record({.text = outcome.text, .data = data}));
   return outcome;

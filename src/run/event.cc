@@ -170,6 +170,13 @@ void map_fields(EvictionSafetyChanged& data, auto&& field) {
   field("safe", data.is_safe);
 }
 
+void map_fields(DisruptionsCaused& data, auto&& field) {
+  field("step_downs", data.counts.step_downs);
+  field("meta_step_downs", data.counts.meta_step_downs);
+  field("notifications", data.counts.notifications);
+  field("disconnects", data.counts.disconnects);
+}
+
 void map_fields(actions::ReconnectVerdict& data, auto&& field) {
   field("result", data.result);
   field("detail", data.detail);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/clients/reconnect_verdict.h"
+#include "actions/common/disruptions.h"
 #include "actions/jetstream/scaled_group.h"
 #include "base/clock.h"
 #include "base/json.h"
@@ -216,6 +217,13 @@ struct EvictionSafetyChanged {
   bool is_safe = false;
 };
 
+// Sums up the step-downs, lame duck notifications and disconnects since the previous event of this kind.
+// Follows the work of a step and precedes the end of a run, unless there were none.
+struct DisruptionsCaused {
+  static constexpr std::string_view kName = "disruptions_caused";
+  actions::Disruptions::Counts counts = {};
+};
+
 struct StepFinished {
   static constexpr std::string_view kName = "step_finished";
   std::optional<actions::ReconnectVerdict> verdict = {};  // set only for drill steps
@@ -375,6 +383,7 @@ using EventData = std::variant<RunStarted,
                                StepSkipped,
                                StepWaiting,
                                EvictionSafetyChanged,
+                               DisruptionsCaused,
                                StepFinished,
                                StepFailed,
                                RecoveryStarted,

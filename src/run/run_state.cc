@@ -185,6 +185,8 @@ struct Transition {
 
   void operator()(const EvictionSafetyChanged&) const {}
 
+  void operator()(const DisruptionsCaused&) const {}
+
   void operator()(const StepFinished& finished) const {
     state.done.insert(event.step);
     state.current.reset();

@@ -39,6 +39,7 @@ struct RunnerContext {
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // Detects stalled streams and consumers. Fed by a ClusterSampler.
   std::shared_ptr<cluster::FlowTracker> flows = std::make_shared<cluster::FlowTracker>();
+  std::shared_ptr<actions::Disruptions> disruptions = std::make_shared<actions::Disruptions>();
   ConsumerRecovery* consumer_recovery = nullptr;  // optional
   canary::Observer* canary = nullptr;             // set by Execution during canary analysis
   actions::TargetTest* target_test = nullptr;     // optional

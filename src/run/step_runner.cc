@@ -555,6 +555,7 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
   // If the step's commands were canceled, its result is unreliable. Report the cancellation
   // instead.
   if (const auto running = base::check_canceled(); !running) done = running;
+  TRY(record_disruptions(step));
   TRY(exits_.end_step(done && step.restarts_member() ? attempt_.started : std::nullopt));
   if (!done) {
     // Record the last poll: the error has only the main cause, and progress events are
@@ -569,6 +570,12 @@ StepResult StepRunner::execute(const playbook::Step& step, const std::stop_token
                            .node = step.node,
                            .text = base::join(attempt_.notes, "; "),
                            .data = StepFinished{attempt_.verdict}});
+}
+
+Result<void> StepRunner::record_disruptions(const playbook::Step& step) {
+  const auto counts = context_.disruptions->end_step();
+  if (counts == actions::Disruptions::Counts()) return {};
+  return recorder_.record({.step = step.id, .node = step.node, .data = DisruptionsCaused{counts}});
 }
 
 void StepRunner::add_notes(Error& error) const {

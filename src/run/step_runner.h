@@ -80,6 +80,9 @@ class StepRunner {
                                    const actions::GroupKeys& streams,
                                    const std::stop_token& stop);
 
+  // Journals the step-downs and disconnects since the last call, if there were any.
+  base::Result<void> record_disruptions(const playbook::Step& step = {});
+
   // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 

@@ -2,7 +2,6 @@
 #include "actions/canary/canary_traffic.h"
 
 #include "actions/clients/client_drain.h"
-#include "actions/clients/reconnects.h"
 #include "actions/jetstream/meta_leader.h"
 #include "actions/jetstream/replicas.h"
 #include "base/log.h"
@@ -177,14 +176,9 @@ Result<bool> CanaryTraffic::move_clients(const std::set<std::string>& instances,
         misplaced[node].push_back(client);
     }
     for (const auto& [node, waiting] : misplaced) {
-      TRY(expect_reconnects(context_,
-                            waiting,
-                            clients::without_nodes(all),
-                            clients::ExpectedClients::Requirement::every_instance));
-      const auto arrivals = TRY(BatchMover(context_).move(node, waiting, all));
+      const auto arrivals = TRY(BatchMover(context_).move_and_record(node, waiting, all));
       has_disconnected = true;
       if (!arrivals.missing.empty()) return false;
-      TRY(confirm_reconnects(context_, waiting));
     }
     return !misplaced.empty();
   };

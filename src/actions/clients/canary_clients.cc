@@ -40,8 +40,7 @@ class CanaryClients {
     while (std::ranges::any_of(shares_, [&](auto& one) { return shortfall(one.second) > 0; })) {
       if (!context_.plan.policy.drain.adaptive)
         return base::Error(base::ErrorCode::refused, "policy.drain.adaptive is off");
-      if (context_.poller.system() == nullptr)
-        return base::Error(base::ErrorCode::refused, "natsctl has no access to the system account");
+      TRY(context_.system());
       base::report_progress("moving clients to " + canary_);
       TRY(run_round());
     }
@@ -186,18 +185,12 @@ class CanaryClients {
   // Returns the applications that have a new connection to `node` afterwards.
   base::Result<std::set<std::string>> move(const std::string& node,
                                            const std::vector<nats::ConnInfo>& batch) {
-    if (context_.clock.now() >= mover_.deadline())
-      return base::Error(base::ErrorCode::timeout, "clients are moving too slowly");
     std::uint64_t newest = 0;
     for (const auto& connection : all_) {
       if (connection.node == node) newest = std::max(newest, connection.client.cid);
     }
-    TRY(expect_reconnects(context_,
-                          batch,
-                          clients::without_nodes(all_),
-                          clients::ExpectedClients::Requirement::every_instance));
     has_disconnected_ = true;
-    const auto arrivals = TRY(mover_.move(node, batch, all_));
+    const auto arrivals = TRY(mover_.move_and_record(node, batch, all_));
     TRY(list());
     if (!arrivals.missing.empty()) {
       const auto cause = "natsctl stopped moving clients, because " +
@@ -208,7 +201,6 @@ class CanaryClients {
         ++shares_.at(name_of(client)).total;
       return base::Error(base::ErrorCode::timeout, cause);
     }
-    TRY(confirm_reconnects(context_, batch));
 
     std::set<std::string> returned;
     for (const auto& [server, client] : all_) {

@@ -16,7 +16,6 @@
 #include "net/nats_connection.h"
 #include "platform/platform.h"
 #include "playbook/drain_policy.h"
-#include "rules/behavior.h"
 
 #include <algorithm>
 #include <functional>
@@ -58,13 +57,11 @@ constexpr base::nanoseconds kLameDuckArrivalTimeout = std::chrono::milliseconds(
 // takes up to 0.25 s of CPU time.
 constexpr int kHiddenAuthsPerBatch = 4;
 constexpr base::nanoseconds kHiddenAuthTime = std::chrono::milliseconds(250);
-constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
 constexpr int kGrowthByRate = 8;  // from one batch to the next
 // The largest batch in which each disconnect waits for a pause in the client's traffic.
 constexpr std::size_t kMaxTimedBatch = 50;
 constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
-constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);  // as a timeout
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
 // Max number of consecutive batches without a client that reconnected elsewhere.
@@ -72,32 +69,6 @@ constexpr int kMaxStalledBatches = 3;
 // nats.js tries the same server once before the next one.
 constexpr int kMaxCalloutMoves = 2;
 constexpr base::nanoseconds kCalloutTimeout = std::chrono::seconds(30);
-
-// A server handles requests in order, so only the last request of a series needs to be awaited.
-enum class Response { awaited, ignored };
-
-// `operation` is LDM or KICK. A client that has already disconnected is not an error; the server's
-// response says so.
-Result<void> request_for_client(cluster::SystemAccount& system,
-                                const std::string& id,
-                                const char* operation,
-                                std::uint64_t cid,
-                                Response handling) {
-  const auto payload = base::Json::object({{"cid", cid}});
-  if (handling == Response::ignored) {
-    TRY(system.connected_server());
-    static_cast<void>(system.request_server(id, operation, payload, kNoResponse));
-    return base::check_canceled();
-  }
-  auto response = system.request_server(id, operation, payload);
-  if (response || response.error().code == ErrorCode::protocol) return {};
-  if (response.error().code != ErrorCode::not_found) return std::move(response).error();
-  return Error(
-      ErrorCode::not_found,
-      rules::with_releases(
-          "the server does not respond to per-client requests; only {kick-request} "
-          "do, and only with the same system account as the server natsctl is connected to"));
-}
 
 Result<std::string> find_server_id(const cluster::Snapshot& snapshot, const std::string& node) {
   const auto* sample = snapshot.find(node);
@@ -399,11 +370,8 @@ class ClientDrain {
     TRY(expect_new_clients(context_, node_, all, newest_client_));
     std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
     for (const auto& client : all)
-      TRY(request_for_client(*context_.poller.system(),
-                             id,
-                             "LDM",
-                             client.cid,
-                             &client == &all.back() ? Response::awaited : Response::ignored));
+      TRY(context_.run.disruptions().notify(*context_.poller.system(),
+                                            {node_, id, client.cid, &client == &all.back()}));
     if (!all.empty()) {
       base::report_progress(fmt::format(
           "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
@@ -491,8 +459,7 @@ Result<void> disconnect(const Context& context,
                         const std::string& node,
                         const std::vector<nats::ConnInfo>& clients,
                         ServerMode mode) {
-  auto* system = context.poller.system();
-  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  auto* system = TRY(context.system());
   const auto id = TRY(find_server_id(context.poller.cached(), node));
   const auto fetch_connz = [&](const base::Json& options) {
     return mode == ServerMode::normal
@@ -503,15 +470,14 @@ Result<void> disconnect(const Context& context,
   const bool is_timed = clients.size() <= kMaxTimedBatch;
   for (const auto& client : clients) {
     if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
-    const auto requested = context.clock.now();
     const bool is_awaited = mode == ServerMode::normal && &client == &clients.back();
-    TRY(request_for_client(
-        *system, id, "KICK", client.cid, is_awaited ? Response::awaited : Response::ignored));
-    // A reconnect takes several times as long if many happen at once.
-    const auto interval = is_timed && clients::is_busy_tls_subscriber(client)
-                              ? kTlsKickInterval
-                              : std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
-    TRY(context.pause(interval - std::min(interval, context.clock.now() - requested)));
+    const auto interval =
+        is_timed && clients::is_busy_tls_subscriber(client)
+            ? kTlsKickInterval
+            : std::min(Disruptions::kDisconnectInterval, kMaxKickSpread / std::ssize(clients));
+    TRY(context.run.disruptions().disconnect(
+        *system, {node, id, client.cid, is_awaited}, interval));
+    TRY(context.pause({}));  // notices a stop request
   }
   return {};
 }
@@ -555,10 +521,7 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
   bool is_slow = false;
   if (rate_mover_) {
     auto arrivals = TRY(rate_mover_->move(node, batch, kick, deadline_));
-    // The batch is too small to show in the connection counts, so track each client.
-    if (sent < clients::ReconnectWindow::min_batch_size(total_clients_) &&
-        context_.clock.now() < deadline_)
-      arrivals = TRY(wait_for_each(node, batch, all, is_slow));
+    if (follows_each_client(batch)) arrivals = TRY(wait_for_each(node, batch, all, is_slow));
     if (arrivals.missing.empty() && arrivals.returned == 0)
       size_ = std::max(size_, sent * kGrowthByRate);
     return arrivals;
@@ -572,6 +535,26 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
                               clients::are_others_busy(node, before, context_.poller.cached());
   size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
   return arrivals;
+}
+
+Result<clients::Arrivals> BatchMover::move_and_record(const std::string& node,
+                                                      const std::vector<nats::ConnInfo>& batch,
+                                                      const clients::Connections& all) {
+  if (context_.clock.now() >= deadline_)
+    return Error(ErrorCode::timeout, "clients are moving too slowly");
+  TRY(expect_reconnects(context_, batch, clients::without_nodes(all)));
+  auto arrivals = move(node, batch, all);
+  if (!arrivals) return std::move(arrivals).error().in(node);
+  if (arrivals->missing.empty() && follows_each_client(batch))
+    TRY(confirm_reconnects(context_, batch));
+  return arrivals;
+}
+
+// A move by rate relies on connection counts, unless the batch is too small to show in them.
+bool BatchMover::follows_each_client(const std::vector<nats::ConnInfo>& batch) const {
+  return !moves_by_rate() ||
+         (std::ssize(batch) < clients::ReconnectWindow::min_batch_size(total_clients_) &&
+          context_.clock.now() < deadline_);
 }
 
 Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
@@ -607,14 +590,14 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
 }
 
 DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved) {
-  auto* system = context.poller.system();
-  if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
+  const auto system = context.system();
+  if (!system) return {.incomplete_reason = system.error().what};
   if (!has_other_healthy_server(context.poller.cached(), node.name) &&
       !has_other_healthy_server(context.poller.fetch(cluster::Freshness::health()), node.name))
     return {.incomplete_reason = "no other healthy server found"};
-  system->avoid(net::client_url(node));
+  (*system)->avoid(net::client_url(node));
   auto result = ClientDrain(context, node, if_not_moved, ServerMode::normal).run();
-  system->avoid("");
+  (*system)->avoid("");
   return result;
 }
 

@@ -9,10 +9,8 @@
 #include <string>
 #include <vector>
 
-// Moves the clients of a server to other servers, using system requests available since 2.10:
-// $SYS.REQ.SERVER.<id>.LDM sends a lame duck notification to one client, KICK closes one client.
+// Moves the clients of a server to other servers, by notifying and disconnecting them one by one.
 // Client libraries then reconnect to another server, immediately or after two seconds.
-// Source: nats-server server/events.go; observed on 2.10.27 and 2.15.1; 2.9.10 supports neither.
 namespace actions {
 
 // Fetches the clients that may be disconnected when the node is drained. Excludes leaf nodes,
@@ -70,7 +68,14 @@ class BatchMover {
                                        const std::vector<nats::ConnInfo>& batch,
                                        const clients::Connections& all);
 
+  // Like move(), for a server that keeps running. Records that every client of the batch has to
+  // reconnect (reconnects.h), and then whether they have. Fails after deadline().
+  base::Result<clients::Arrivals> move_and_record(const std::string& node,
+                                                  const std::vector<nats::ConnInfo>& batch,
+                                                  const clients::Connections& all);
+
  private:
+  bool follows_each_client(const std::vector<nats::ConnInfo>& batch) const;
   // `is_slow` is set if a server or an authentication was slow.
   base::Result<clients::Arrivals> wait_for_each(const std::string& node,
                                                 const std::vector<nats::ConnInfo>& batch,

@@ -223,10 +223,10 @@ Result<void> expect_reconnects(const Context& context, const std::string& node) 
 
 Result<void> expect_reconnects(const Context& context,
                                const Connections& leaving,
-                               const Connections& all,
-                               clients::ExpectedClients::Requirement requirement) {
+                               const Connections& all) {
+  using enum clients::ExpectedClients::Requirement;
   auto expected = TRY(load_expected_clients(context.run_directory));
-  expected.add(leaving, all, context.clock.wall(), requirement);
+  expected.add(leaving, all, context.clock.wall(), every_instance);
   return save_record(context.run_directory, expected);
 }
 

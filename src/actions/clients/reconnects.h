@@ -26,12 +26,10 @@ base::Result<clients::ExpectedClients> load_expected_clients(
 // disconnecting them.
 base::Result<void> expect_reconnects(const Context& context, const std::string& node);
 
-// Adds the clients in `leaving` to the list of clients that are expected to reconnect. Call it
-// before disconnecting them.
+// The same for the clients in `leaving`, every one of which has to reconnect.
 base::Result<void> expect_reconnects(const Context& context,
                                      const std::vector<nats::ConnInfo>& leaving,
-                                     const std::vector<nats::ConnInfo>& all,
-                                     clients::ExpectedClients::Requirement requirement);
+                                     const std::vector<nats::ConnInfo>& all);
 
 // Records that `clients` have reconnected and authenticated.
 base::Result<void> confirm_reconnects(const Context& context,

@@ -44,6 +44,24 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
       .damage;
 }
 
+base::Result<void> check_safe_to_elect(const Context& context,
+                                       const cluster::RaftGroupView& group,
+                                       const std::string& goal) {
+  if (!context.plan.policy.accept.covers(cluster::kStreamDamaged.id,
+                                         cluster::path_of(group.stream_key())))
+    return {};
+  const auto now = context.poller.cached();
+  const auto groups = cluster::shared_raft_groups(now);
+  const auto damage = groups->contains(group.stream_key())
+                          ? accepted_damage(context, now, *groups, group)
+                          : std::nullopt;
+  if (!damage || (!goal.empty() && !damage->lacking.contains(goal) && damage->is_majority_full()))
+    return {};
+  return base::Error(base::ErrorCode::invalid,
+                     goal.empty() ? "a damaged replica could win the election"
+                                  : "the replica on " + goal + " may be damaged");
+}
+
 base::Result<void> avoid_damaged_leaders(Context& context) {
   if (!context.plan.policy.accept.mentions(cluster::kStreamDamaged.id)) return {};
   const auto now = context.poller.fetch();

@@ -20,6 +20,12 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
                                                const cluster::RaftGroups& groups,
                                                const cluster::RaftGroupView& group);
 
+// Returns ErrorCode::invalid if an election could leave a damaged replica as the group's leader. With
+// accepted damage, an election is safe only if the caller repeats it until an intact `goal` leads.
+base::Result<void> check_safe_to_elect(const Context& context,
+                                       const cluster::RaftGroupView& group,
+                                       const std::string& goal);
+
 // Moves leaders from damaged replicas to intact ones, on a best-effort basis. Also moves leaders
 // off a node that is about to be drained, since that node might otherwise hand leadership to a
 // damaged replica. Does nothing while a server is down or if it is unclear which replica is intact.

@@ -14,7 +14,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr const char* kStepDown = "$JS.API.META.LEADER.STEPDOWN";
 constexpr int kMaxMetaStepDowns = 3;
 constexpr base::nanoseconds kLeaderPollInterval = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kMetaElectionTimeout =
@@ -55,8 +54,7 @@ std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses
 }
 
 Result<std::string> fetch_meta_leader(const Context& context) {
-  if (!context.poller.system())
-    return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+  auto* system = TRY(context.system());
   const auto snapshot = context.poller.cached();
   std::vector<cluster::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no server is responding");
@@ -69,7 +67,7 @@ Result<std::string> fetch_meta_leader(const Context& context) {
   });
 
   auto answers = query_servers(members, [&](const auto& name) {
-    return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
+    return system->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
   });
   for (std::size_t i = 0; i < members.size(); ++i) {
     const auto& varz = *snapshot.find(members[i])->varz;
@@ -86,7 +84,6 @@ Result<std::string> fetch_meta_leader(const Context& context) {
 }
 
 Result<void> transfer_meta_leadership(const Context& context, const plan::Node& node) {
-  auto* system = context.poller.system();
   const auto leader = fetch_meta_leader(context);
   if (!leader) {
     if (was_leader_in_last_sample(context, node.name)) {
@@ -103,7 +100,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
     base::report_progress(node.name +
                           " is the JetStream meta leader; requested a leadership transfer");
     // Retry on errors, because the group may have been briefly without a leader.
-    const auto requested = system->request(kStepDown, {});
+    const auto requested = context.run.disruptions().step_down_meta_leader(context, node.name);
     if (TRY(wait_for_new_leader(context, node.name))) return {};
     if (attempt < kMaxMetaStepDowns) continue;
     return Error(ErrorCode::timeout,
@@ -116,18 +113,15 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
 
 Result<void> move_meta_leader_to(const Context& context, const std::set<std::string>& nodes) {
   constexpr int kMaxElections = 8;
-  auto* system = context.poller.system();
   if (nodes.empty()) return {};
-  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
-  const auto preferred =
-      base::Json::object({{"placement", base::Json::object({{"preferred", *nodes.begin()}})}});
+  const auto& goal = *nodes.begin();
   for (int election = 0; election < kMaxElections; ++election) {
     const auto leader = TRY(fetch_meta_leader(context));
     if (nodes.contains(leader)) return {};
     const auto now = context.poller.cached();
     if (const auto* sample = now.find(leader); sample && sample->varz)
-      static_cast<void>(system->request(
-          kStepDown, cluster::supports_placement(now, leader) ? preferred : base::Json()));
+      static_cast<void>(context.run.disruptions().step_down_meta_leader(
+          context, leader, cluster::supports_placement(now, leader) ? goal : "", goal));
     TRY(wait_for_new_leader(context, leader));
   }
   return Error(ErrorCode::timeout, "none of the requested servers was elected meta leader");

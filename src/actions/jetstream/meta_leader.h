@@ -7,8 +7,7 @@
 #include <vector>
 
 // Finds and moves the JetStream meta leader. The meta group serves all accounts, so only the system
-// account may request a step-down ($JS.API.META.LEADER.STEPDOWN).
-// Source: nats-server server/jetstream_api.go
+// account may request a step-down.
 namespace actions {
 
 // Returns the server that reports itself as the meta leader in its JSZ response. Returns an empty

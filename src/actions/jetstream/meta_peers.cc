@@ -9,9 +9,7 @@ base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& g
   using base::Error;
   using base::ErrorCode;
   using base::Result;
-  auto* system = context.poller.system();
-  if (system == nullptr)
-    return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  auto* system = TRY(context.system());
   const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
   // Retry until the peer is gone: responses can be lost, and requests fail during an election.
   TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {

@@ -23,9 +23,6 @@
 // therefore inspects fresh monitoring data, sends a request if needed, and returns a retryable
 // error. It succeeds only when a later round observes the desired state. This also handles lost
 // responses and concurrent changes by applications.
-//
-// A group is unavailable during each election, so the Elections class limits both the number of
-// step-downs and the total time without a leader.
 namespace actions {
 
 namespace {
@@ -35,9 +32,6 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kRetryInterval = std::chrono::milliseconds(400);
-// Since 2.11, a server responds to a step-down before the election. Without this delay, a thousand
-// elections could run at once. Older servers delay their response by the same amount.
-constexpr base::nanoseconds kStepDownInterval = std::chrono::milliseconds(250);
 
 // Fails unless every server has reported, since a missing server's groups would appear deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(const Context& context,
@@ -138,71 +132,6 @@ Failures find_groups_not_current(const Context& context,
   return failures;
 }
 
-Result<void> paced_step_down(const Context& context,
-                             cluster::StreamAccess& access,
-                             const cluster::RaftGroupView& group,
-                             const std::string& next_leader) {
-  const auto end = context.clock.now() + kStepDownInterval;
-  auto* api = TRY(access.api(group));
-  TRY(api->step_down(group, next_leader));
-  return context.pause(end - context.clock.now());
-}
-
-// Limits the elections that natsctl causes in each group. Thread-safe.
-class Elections {
- public:
-  Elections(const Context& context, int max_count) : context_(context), max_count_(max_count) {}
-
-  // Must be called for the group in every round. Returns the time of the last step-down request, or
-  // of the first call if there was none.
-  base::Time observe(const cluster::RaftGroupView& group) {
-    const std::lock_guard lock(mutex_);
-    const auto now = context_.clock.now();
-    auto& history = by_key_.try_emplace(group.key(), History{now, now}).first->second;
-    const auto previous = std::exchange(history.observed, now);
-    if (!group.leader() && history.count > 0) history.without_leader += now - previous;
-    return history.requested;
-  }
-
-  bool has_requested(const cluster::RaftGroupView& group) {
-    const std::lock_guard lock(mutex_);
-    return by_key_.at(group.key()).count > 0;
-  }
-
-  // Returns ErrorCode::invalid once the group has reached its election limit.
-  Result<void> request(const Round& round,
-                       const cluster::RaftGroupView& group,
-                       const std::string& next_leader) {
-    {
-      const std::lock_guard lock(mutex_);
-      auto& history = by_key_.at(group.key());
-      if (history.without_leader >= kMaxTimeWithoutLeader)
-        return Error(ErrorCode::invalid, "elections keep failing to produce a leader");
-      if (history.count == max_count_)
-        return Error(ErrorCode::invalid, fmt::format("gave up after {} elections", max_count_));
-      ++history.count;
-      history.requested = context_.clock.now();
-    }
-    return paced_step_down(context_, round.access, group, next_leader);
-  }
-
- private:
-  // An election without a winner is repeated after 4 to 9 s.
-  static constexpr auto kMaxTimeWithoutLeader = std::chrono::seconds(10);
-
-  struct History {
-    base::Time observed;
-    base::Time requested;
-    int count = 0;
-    base::nanoseconds without_leader{};
-  };
-
-  const Context& context_;
-  const int max_count_;
-  std::mutex mutex_;
-  std::map<std::string, History> by_key_;
-};
-
 // Resends acks up to the leader's ack floor. This is safe because those messages are already acked.
 Result<void> repeat_missing_acknowledgments(const Round& round,
                                             const cluster::RaftGroupView& group) {
@@ -255,56 +184,79 @@ Result<void> run_round(Context& context,
       });
 }
 
+// Returns the mirrors and sources that worked at the start of the run, by cluster::source_name().
+const std::set<std::string>& followed_at_start(const cluster::Baseline& before) {
+  static const std::set<std::string> kNone;
+  const auto first = before.find(cluster::kWholeCluster);
+  return first == before.end() || !first->second.jetstream ? kNone
+                                                           : first->second.jetstream->followed;
+}
+
 // Returns the mirror and the sources of the stream that worked at the start of the run.
 std::vector<const nats::SourceInfo*> followed_origins(const cluster::Baseline& before,
                                                       const cluster::RaftGroupView& group) {
-  const auto first = before.find(cluster::kWholeCluster);
-  if (first == before.end() || !first->second.jetstream || !group.consumer.empty()) return {};
+  if (!group.consumer.empty()) return {};
   const auto& stream = *group.leader()->stream;
   std::vector<const nats::SourceInfo*> origins;
   if (stream.mirror) origins.push_back(&*stream.mirror);
   for (const auto& source : stream.sources)
     origins.push_back(&source);
   std::erase_if(origins, [&](const nats::SourceInfo* origin) {
-    return !first->second.jetstream->followed.contains(cluster::source_name(group.key(), *origin));
+    return !followed_at_start(before).contains(cluster::source_name(group.key(), *origin));
   });
   return origins;
 }
 
-// Returns the groups in `keys` that had a working mirror or source at the start of the run.
-GroupKeys select_groups_with_origins(const Context& context, GroupKeys keys) {
-  const auto first = context.before.find(cluster::kWholeCluster);
-  if (first == context.before.end() || !first->second.jetstream) return {};
-  const auto& followed = first->second.jetstream->followed;
-  std::erase_if(keys, [&](const auto& key) {
-    const auto prefix = cluster::source_name(key, {});
-    const auto at = followed.lower_bound(prefix);
-    return at == followed.end() || !at->starts_with(prefix);
-  });
-  return keys;
-}
-
-// Tracks whether origin streams keep responding. One contact is not enough, because even a stalled
-// source makes contact every ten seconds, when its leader recreates the consumer. Thread-safe.
-class Contacts {
+// Restarts the mirror or the sources of one stream.
+class SourceRestart {
  public:
-  // Returns whether the origin has answered twice. `reported`: the time of the sample.
-  bool is_repeated(const std::string& name,
-                   const nats::SourceInfo& origin,
-                   base::WallTime reported) {
-    constexpr auto kMinDistance = std::chrono::milliseconds(300);
-    const std::lock_guard lock(mutex_);
-    if (cluster::is_silent(origin)) {
-      first_.erase(name);
-      return false;
+  // Succeeds once all origins keep responding.
+  Result<void> attempt(const Context& context,
+                       const Round& round,
+                       const cluster::RaftGroupView& group) {
+    constexpr int kMaxElections = 3;
+    constexpr auto kMaxSilence = std::chrono::seconds(4);  // a heartbeat comes every second
+    context.run.disruptions().observe(group, context.clock.now());
+    if (!since_) since_ = context.clock.now();
+    if (!group.leader()) return retryable_error("no leader");
+
+    const auto& sample = *group.leader()->sample;
+    std::string silence;
+    bool is_due = sample.requested - *since_ >= kMaxSilence;
+    for (const auto* origin : followed_origins(context.before, group)) {
+      if (!has_answered_twice(cluster::source_name(group.key(), *origin), *origin, sample.jsz.now))
+        silence = "not receiving messages from " + origin->name;
+      is_due |=
+          elections_ == 0 && cluster::is_silent(*origin) && origin->active > base::nanoseconds();
     }
-    const auto contact = reported - origin.active;
-    return contact - first_.try_emplace(name, contact).first->second >= kMinDistance;
+    if (silence.empty()) return {};
+    if (!is_due || group.expected_replicas() <= 1) return retryable_error(silence);
+    if (elections_++ == kMaxElections)
+      return Error(ErrorCode::invalid,
+                   fmt::format("{}: gave up after {} elections", silence, kMaxElections));
+    since_ = context.clock.now();
+    auto asked = context.run.disruptions().step_down(context, round.access, group);
+    return asked ? retryable_error(silence) : std::move(asked).error().in(silence);
   }
 
  private:
-  std::mutex mutex_;
-  std::map<std::string, base::WallTime> first_;
+  // One contact is not enough, because even a stalled source makes contact every ten seconds, when
+  // its leader recreates the consumer. `reported`: the time of the sample.
+  bool has_answered_twice(const std::string& name,
+                          const nats::SourceInfo& origin,
+                          base::WallTime reported) {
+    constexpr auto kMinDistance = std::chrono::milliseconds(300);
+    if (cluster::is_silent(origin)) {
+      first_contacts_.erase(name);
+      return false;
+    }
+    const auto contact = reported - origin.active;
+    return contact - first_contacts_.try_emplace(name, contact).first->second >= kMinDistance;
+  }
+
+  std::optional<base::Time> since_;  // the last election, or else the first attempt
+  int elections_ = 0;
+  std::map<std::string, base::WallTime> first_contacts_;
 };
 
 }  // namespace
@@ -422,11 +374,7 @@ Result<std::size_t> request_step_downs(const Context& context,
   if (moves.empty()) return 0;
   Groups active;
   Groups idle;
-  const auto now = context.poller.cached();
-  const auto latest = cluster::raft_groups(now);
   for (const auto& [key, node] : moves) {
-    // Skip damaged groups, because a damaged replica could win the election.
-    if (latest.contains(key) && accepted_damage(context, now, latest, latest.at(key))) continue;
     const auto& group = groups.at(key);
     (cluster::is_in_use(group) ? active : idle).push_back(&group);
   }
@@ -437,7 +385,8 @@ Result<std::size_t> request_step_downs(const Context& context,
   std::atomic<std::size_t> accepted = 0;
   const auto request = [&](const cluster::RaftGroupView& group) -> Result<void> {
     if (!access.check(group)) return {};
-    auto requested = paced_step_down(context, access, group, moves.at(group.key()));
+    auto requested =
+        context.run.disruptions().step_down(context, access, group, moves.at(group.key()));
     if (requested) ++accepted;
     // Only a timeout is an error. The group may have been deleted or be briefly without a leader.
     return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
@@ -452,27 +401,22 @@ Result<std::size_t> request_step_downs(const Context& context,
 Result<Failures> transfer_leaders(Context& context,
                                   const std::map<std::string, std::string>& node_by_key,
                                   base::nanoseconds timeout) {
-  constexpr int kMaxElections = 30;
-  Elections elections(context, kMaxElections);
+  auto& disruptions = context.run.disruptions();
   const auto lost = playbook::repair_options_of({.list = {context.step}}).peers;
   const auto transfer = [&](const Round& round,
                             const cluster::RaftGroupView& group) -> Result<void> {
     const auto& node = node_by_key.at(group.key());
     const auto* leader = group.leader();
+    disruptions.observe(group, context.clock.now());
     if (!group.replica_on(node) || (leader && leader->node == node)) return {};
 
-    const auto& jetstream = round.jetstream;
-    const auto accepted = accepted_damage(context, jetstream.samples, *jetstream.groups, group);
-    if (accepted && (accepted->lacking.contains(node) || !accepted->is_majority_full()))
-      return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
-
-    elections.observe(group);
-    auto truncated = find_truncated(jetstream, group);
+    TRY(check_safe_to_elect(context, group, node));  // a damaged replica may never become current
+    auto truncated = find_truncated(round.jetstream, group);
     truncated.erase(node);
-    TRY(check_replicas_current(jetstream, group.key(), truncated, lost));
+    TRY(check_replicas_current(round.jetstream, group.key(), truncated, lost));
 
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
-    TRY(elections.request(round, group, can_choose ? node : ""));
+    TRY(disruptions.step_down(context, round.access, group, can_choose ? node : "", node));
     return Error(ErrorCode::timeout, node + " has not been elected leader");
   };
   return retry_for_groups(context, {"moving leaders"}, keys_of(node_by_key), timeout, transfer);
@@ -481,10 +425,7 @@ Result<Failures> transfer_leaders(Context& context,
 GroupKeys find_stalled_sourcing_streams(const cluster::Baseline& before,
                                         const cluster::Snapshot& now) {
   GroupKeys keys;
-  const auto first = before.find(cluster::kWholeCluster);
-  if (first == before.end() || !first->second.jetstream ||
-      first->second.jetstream->followed.empty())
-    return keys;
+  if (followed_at_start(before).empty()) return keys;
 
   const auto groups = cluster::shared_raft_groups(now);
   std::set<std::string> with_leader;
@@ -507,42 +448,19 @@ GroupKeys find_stalled_sourcing_streams(const cluster::Baseline& before,
 }
 
 Result<Failures> restart_stalled_sources(Context& context, const GroupKeys& keys) {
-  constexpr int kMaxElections = 3;
-  constexpr auto kMaxSilence = std::chrono::seconds(4);  // a heartbeat comes every second
   constexpr auto kTimeout = std::chrono::seconds(30);
-  Elections elections(context, kMaxElections);
-  Contacts contacts;
-
-  const auto ensure = [&](const Round& round, const cluster::RaftGroupView& group) -> Result<void> {
-    const auto since = elections.observe(group);
-    if (!group.leader()) return Error(ErrorCode::timeout, "no leader");
-
-    const auto& sample = *group.leader()->sample;
-    std::string silence;
-    bool is_first_overdue = false;
-    for (const auto* origin : followed_origins(context.before, group)) {
-      if (!contacts.is_repeated(
-              cluster::source_name(group.key(), *origin), *origin, sample.jsz.now))
-        silence = "not receiving messages from " + origin->name;
-      is_first_overdue = is_first_overdue ||
-                         (cluster::is_silent(*origin) && origin->active > base::nanoseconds() &&
-                          !elections.has_requested(group));
-    }
-    if (silence.empty()) return {};
-
-    if ((is_first_overdue || sample.requested - since >= kMaxSilence) &&
-        group.expected_replicas() > 1) {
-      if (auto asked = elections.request(round, group, ""); !asked)
-        return std::move(asked).error().in(silence);
-    }
-    return Error(ErrorCode::timeout, silence);
+  std::map<std::string, SourceRestart> restarts;
+  const auto& followed = followed_at_start(context.before);
+  for (const auto& key : keys) {
+    const auto prefix = cluster::source_name(key, {});
+    const auto at = followed.lower_bound(prefix);
+    if (at != followed.end() && at->starts_with(prefix)) restarts.try_emplace(key);
+  }
+  const auto restart = [&](const Round& round, const cluster::RaftGroupView& group) {
+    return restarts.at(group.key()).attempt(context, round, group);
   };
-
-  return retry_for_groups(context,
-                          {"verifying mirrors and sources"},
-                          select_groups_with_origins(context, keys),
-                          kTimeout,
-                          ensure);
+  return retry_for_groups(
+      context, {"verifying mirrors and sources"}, keys_of(restarts), kTimeout, restart);
 }
 
 }  // namespace actions

@@ -65,8 +65,8 @@ base::Result<Failures> wait_for_replicas(Context& context,
 
 // Transfers leadership of each group to the given node, stepping down only while all replicas are
 // current. Before 2.11, this can take several elections. Ignores groups with no replica on the
-// target node. A group fails after 30 elections, after 10 s without a leader, if no transfer
-// completes within `timeout`, or if the target replica may be damaged (damaged_leaders.h).
+// target node. A group fails if Disruptions refuses its election, or if no transfer completes within
+// `timeout`.
 // Does not wait for the replicas of peers that the current step removes.
 base::Result<Failures> transfer_leaders(Context& context,
                                         const std::map<std::string, std::string>& node_by_key,
@@ -100,7 +100,7 @@ base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKe
 
 // Asks the leader of each stream and consumer in `moves` to step down, without retrying or waiting
 // for the elections. Streams go first and idle consumers last. Each group must have a leader in
-// `groups`. Skips groups that have damaged replicas or that natsctl cannot access.
+// `groups`. Skips groups that natsctl cannot access, or whose election Disruptions refuses.
 // Returns the number of accepted requests, or an error if a request times out.
 base::Result<std::size_t> request_step_downs(const Context& context,
                                              const cluster::RaftGroups& groups,

@@ -201,15 +201,6 @@ Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
   });
 }
 
-Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::string& to) {
-  Json payload;
-  if (!to.empty()) {
-    payload = Json::object({{"placement", Json::object({{"preferred", to}})}});
-  }
-  TRY(request(group, "LEADER.STEPDOWN", payload));
-  return {};
-}
-
 // A replica ignores an ack whose consumer sequence is below its ack floor. Otherwise it uses the
 // sequence that it recorded for the message. Source: nats-server server/filestore.go, UpdateAcks.
 Result<void> JetStreamApi::repeat_acknowledgments(const RaftGroupView& consumer,

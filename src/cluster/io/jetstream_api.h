@@ -55,10 +55,6 @@ class JetStreamApi {
   // same name does not prove this, because names are unique only within an account.
   base::Result<bool> has(const RaftGroupView& stream);
 
-  // Requests a leadership transfer to the server `to`. The servers choose the new leader themselves
-  // if `to` is empty or they are older than 2.11.
-  base::Result<void> step_down(const RaftGroupView& group, const std::string& to = {});
-
   // Requests $JS.API.STREAM.<verb>.<stream>, or its equivalent for a consumer.
   base::Result<base::Json> request(const RaftGroupView& group,
                                    const std::string& verb,

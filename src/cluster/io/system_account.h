@@ -19,7 +19,6 @@
 //   SystemAccount system(system_settings(plan));
 //   const auto server = TRY(system.find("A"));
 //   const auto varz = TRY(system.request_server(server.id, "VARZ", {}));
-//   TRY(system.request("$JS.API.META.LEADER.STEPDOWN", {}));
 //
 // The first request opens a single connection to any server in the cluster. If that server
 // disconnects or enters lame duck mode, the next request uses another server.

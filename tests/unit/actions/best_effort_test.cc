@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/jetstream/damaged_leaders.h"
 #include "actions/jetstream/replicas.h"
 #include "cluster/restart_risks.h"
 #include "net/nats_connection.h"
@@ -19,7 +20,6 @@ using actions::Failures;
 // Streams that A leads. The API accepts every request at once, and no leader ever changes.
 struct StubbornLeaders {
   explicit StubbornLeaders(std::size_t count = 1) {
-    support::FakeJetStream jetstream{.streams = {}};
     while (jetstream.streams.size() < count)
       jetstream.streams.push_back({.name = "S" + std::to_string(jetstream.streams.size())});
     jetstream.show(cluster);
@@ -40,13 +40,29 @@ struct StubbornLeaders {
       poller.add(node);
   }
 
+  cluster::RaftGroupView stream() {
+    support::eventually("the leader has reported its stream", [&] {
+      polled = poller.fetch();
+      const auto groups = cluster::raft_groups(polled);
+      return groups.contains("APP/S0") && groups.at("APP/S0").leader();
+    });
+    return cluster::raft_groups(polled).at("APP/S0");
+  }
+
+  base::Result<void> step_down(const std::string& goal) {
+    cluster::StreamAccess access(plan, poller);
+    return run.disruptions().step_down(context, access, stream(), "", goal);
+  }
+
   support::FakeCluster cluster{{"A", "B", "D"}};
+  support::FakeJetStream jetstream{.streams = {}};
   plan::Plan plan;
   std::optional<support::ServerProcess> server;
   std::atomic<int> step_downs = 0;
   std::unique_ptr<net::NatsConnection> api;
   base::Clock& clock = base::current_clock();
   cluster::Poller poller{clock};
+  cluster::Snapshot polled;  // stream() points into it
   playbook::Step step;
   cluster::Baseline before;
   std::map<std::string, std::unique_ptr<platform::Executor>> executors;
@@ -88,12 +104,51 @@ TEST_SUITE("actions: help") {
     CHECK(fixture.clock.now() - started >= std::chrono::seconds(1));
   }
 
-  TEST_CASE_FIXTURE(StubbornLeaders, "a group gets a limited number of elections") {
+  TEST_CASE_FIXTURE(StubbornLeaders,
+                    "a group gets a limited number of elections for one goal in one step") {
     const auto failures =
         actions::transfer_leaders(context, {{"APP/S0", "B"}}, std::chrono::hours(1));
     REQUIRE(failures);
     CHECK(failures->contains("APP/S0"));
     CHECK(step_downs == 30);
+
+    CHECK_FALSE(step_down("B"));  // whoever asks
+    CHECK(run.disruptions().end_step() == actions::Disruptions::Counts{.step_downs = {{"A", 30}}});
+    CHECK(step_down("B"));
+    CHECK(step_downs == 31);
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders,
+                    "elections that leave a group leaderless end, except for a new goal") {
+    auto leaderless = stream();
+    leaderless.replicas.clear();
+    REQUIRE(step_down("B"));
+    run.disruptions().observe(leaderless, clock.now() + std::chrono::seconds(2));
+    REQUIRE(step_down("B"));
+    run.disruptions().observe(leaderless, clock.now() + std::chrono::seconds(9));
+    const auto refused = step_down("B");
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().what == "elections keep failing to produce a leader");
+    CHECK(step_downs == 2);
+    CHECK(step_down("D"));
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "a damaged stream gets elections only for an intact replica") {
+    plan.policy.accept.add(cluster::kStreamDamaged.id);
+    CHECK(step_down(""));
+
+    jetstream.streams.front().ends_at = {{"D", 90}};
+    support::eventually("the damage shows", [&] {
+      jetstream.now += std::chrono::seconds(10);
+      jetstream.show(cluster);
+      const auto group = stream();
+      return actions::accepted_damage(context, polled, cluster::raft_groups(polled), group)
+          .has_value();
+    });
+    CHECK_FALSE(step_down(""));
+    CHECK_FALSE(step_down("D"));
+    CHECK(step_downs == 1);
+    CHECK(step_down("B"));
   }
 
   TEST_CASE_FIXTURE(StubbornLeaders, "a group that has the wanted leader gets no election") {

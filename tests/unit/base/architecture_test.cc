@@ -227,6 +227,19 @@ TEST_SUITE("architecture") {
     }
   }
 
+  TEST_CASE("only actions::Disruptions sends step-downs and disconnects") {
+    const std::regex request(R"re(STEPDOWN|[".](KICK|LDM)")re");
+    std::set<std::string> senders;
+    for (const auto& file : sources(path_of(""))) {
+      // The test of the target has its own throwaway servers.
+      if (file.parent_path().filename() != "parity" && std::regex_search(text_of(file), request))
+        senders.insert(fs::relative(file, path_of("")).string());
+    }
+    CHECK(senders == std::set<std::string>{"actions/common/disruptions.cc",
+                                           "actions/common/manual_commands.cc",  // prints them
+                                           "net/changing_requests.cc"});         // recognizes them
+  }
+
   TEST_CASE("the analysis of a cluster does no I/O") {
     for (const auto& file : sources(path_of("cluster"))) {
       if (file.parent_path().filename() == "io") continue;
