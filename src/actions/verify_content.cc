@@ -3,7 +3,6 @@
 
 #include "actions/action_factories.h"
 #include "actions/jetstream/damaged_leaders.h"
-#include "actions/jetstream/for_each_group.h"
 #include "actions/jetstream/replicas.h"
 #include "base/digest.h"
 #include "base/files.h"
@@ -57,44 +56,25 @@ std::size_t count_removable_messages(const nats::StreamSettings& stream,
       }));
 }
 
-// The progress of one stream.
-struct Comparison {
-  std::vector<std::string> nodes;  // in the order of reading; the first one was the leader
-  ReplicaContent content;          // of the replica that was read last
-};
-
 class ContentVerifier {
  public:
-  explicit ContentVerifier(Context& context)
-      : context_(context),
-        access_(context.plan, context.poller),
-        reader_(context, access_, context.plan.policy.gates.timeout) {}
+  explicit ContentVerifier(Context& context) : context_(context) {}
 
-  // Each round reads one replica of every stream. The leaders move together between the rounds,
-  // because a move polls the state of all groups.
-  Result<void> verify(Groups streams) {
-    const auto timeout = context_.plan.policy.gates.timeout;
-    std::set<std::string> keys;
-    for (const auto* stream : streams) {
-      keys.insert(stream->key());
-      comparisons_.try_emplace(stream);
+  // Compares the first replica with the record, and each further one with the one before.
+  Result<void> compare(ReplicaReader::Comparison& comparison, ReplicaContent content) {
+    auto& nodes = comparison.nodes;
+    if (comparison.round == 0) {
+      TRY(compare_with_record(*comparison.stream, content));
+    } else if (TRY(compare_content(comparison.reference, content)) > 0 &&
+               nodes.back() != nodes.front()) {
+      // Messages missing from the other replicas must have been removed from the first one too.
+      nodes.push_back(nodes.front());
     }
-    TRY(require_success(wait_for_replicas(context_, keys, timeout)));
-
-    for (std::size_t round = 0; !streams.empty(); ++round) {
-      TRY(for_each_group(context_,
-                         fmt::format("comparing streams, round {}", round + 1),
-                         streams,
-                         Concurrency::transfers,
-                         [&](const auto& stream) { return advance(stream, round); }));
-      std::erase_if(streams, [&](const auto* stream) {
-        return comparisons_.at(stream).nodes.size() <= round + 1;
-      });
-      std::map<std::string, std::string> next_leaders;
-      for (const auto* stream : streams)
-        next_leaders[stream->key()] = comparisons_.at(stream).nodes[round + 1];
-      TRY(require_success(transfer_leaders(context_, next_leaders, timeout)));
+    if (comparison.round + 1 == nodes.size()) {
+      ++streams_;
+      messages_ += content.messages.size();
     }
+    comparison.reference = std::move(content);
     return {};
   }
 
@@ -112,46 +92,6 @@ class ContentVerifier {
   }
 
  private:
-  // Called on several threads, for different streams. Ends the comparison of a deleted stream.
-  Result<void> advance(const cluster::RaftGroupView& stream, std::size_t round) {
-    auto& comparison = comparisons_.at(&stream);
-    auto done = round == 0 ? read_first(stream, comparison) : read_next(stream, comparison, round);
-    if (done && round + 1 < comparison.nodes.size()) return {};
-    if (done) {
-      ++streams_;
-      messages_ += comparison.content.messages.size();
-    }
-    comparison = {};
-    if (done || is_deleted(context_, stream)) return {};
-    return std::move(done).error().in(stream.name());
-  }
-
-  Result<void> read_first(const cluster::RaftGroupView& stream, Comparison& comparison) {
-    TRY(access_.check(stream));
-    const auto info = TRY(access_.info(stream));
-    const auto leader = info["cluster"]["leader"].text(stream.replicas.front().node);
-    comparison.nodes = {leader};
-    for (const auto& replica : stream.replicas) {
-      if (replica.node != leader) comparison.nodes.push_back(replica.node);
-    }
-    comparison.content =
-        TRY(reader_.read(stream, leader, 1, info["state"]["last_seq"].unsigned_integer()));
-    return compare_with_record(stream, comparison.content);
-  }
-
-  Result<void> read_next(const cluster::RaftGroupView& stream,
-                         Comparison& comparison,
-                         std::size_t round) {
-    auto next =
-        TRY(reader_.read(stream, comparison.nodes[round], 1, comparison.content.last_sequence));
-    const auto removed = TRY(compare_content(comparison.content, next));
-    comparison.content = std::move(next);
-    // Messages missing from the other replicas must have been removed from the first one too.
-    auto& nodes = comparison.nodes;
-    if (removed > 0 && nodes.back() != nodes.front()) nodes.push_back(nodes.front());
-    return {};
-  }
-
   // Compares the content with the record from earlier in the run, or creates that record.
   Result<void> compare_with_record(const cluster::RaftGroupView& stream,
                                    const ReplicaContent& content) {
@@ -188,9 +128,6 @@ class ContentVerifier {
   }
 
   Context& context_;
-  cluster::StreamAccess access_;
-  ContentReader reader_;
-  std::map<const cluster::RaftGroupView*, Comparison> comparisons_;
   std::atomic<std::size_t> streams_ = 0;
   std::atomic<std::size_t> messages_ = 0;
   std::atomic<std::size_t> unchanged_ = 0;  // of the recorded messages
@@ -199,16 +136,26 @@ class ContentVerifier {
 
 Result<void> verify_selected_streams(Context& context) {
   const auto now = TRY(poll_all_streams(context));
-  ContentVerifier verifier(context);
   const auto groups = cluster::raft_groups(now);
-  Groups selected;
+  GroupKeys keys;
+  std::vector<ReplicaReader::Comparison> selected;
   for (const auto& [key, group] : groups) {
     if (group.consumer.empty() && !accepted_damage(context, now, groups, group) &&
         plan::matches_asset(
-            context.plan.policy.jetstream.verify_content, group.account, group.stream))
-      selected.push_back(&group);
+            context.plan.policy.jetstream.verify_content, group.account, group.stream)) {
+      keys.insert(key);
+      selected.push_back({.stream = &group});
+    }
   }
-  TRY(verifier.verify(std::move(selected)));
+  const auto timeout = context.plan.policy.gates.timeout;
+  TRY(require_success(wait_for_replicas(context, keys, timeout)));
+
+  ContentVerifier verifier(context);
+  const ReplicaReader::Comparer comparer{
+      "comparing streams",
+      std::bind_front(&ContentVerifier::compare, &verifier),
+      [](const auto& one, Error error) { return std::move(error).in(one.stream->name()); }};
+  TRY(ReplicaReader(context, timeout).compare_messages(std::move(selected), comparer));
   context.add_note(verifier.summary());
   return {};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/jetstream/content_reader.h"
+#include "actions/jetstream/replica_reader.h"
 #include "base/result.h"
 
 namespace actions {

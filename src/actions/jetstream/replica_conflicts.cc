@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/jetstream/replica_conflicts.h"
 
-#include "actions/jetstream/for_each_group.h"
 #include "actions/jetstream/replicas.h"
 #include "actions/jetstream/sequence_set.h"
 #include "base/text.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
-#include <map>
 
 #include <fmt/core.h>
 
@@ -33,30 +31,6 @@ using base::Result;
 
 constexpr auto kReadTimeout = std::chrono::seconds(30);
 
-// The progress of one stream.
-struct ConflictSearch {
-  std::vector<std::string> nodes;  // in the order of reading; the first one keeps its replica
-  std::uint64_t first = 0;
-  std::uint64_t last = 0;
-  ReplicaContent kept = {};
-  std::string failure = {};
-};
-
-ConflictSearch plan_search(const cluster::RaftGroupView& stream, const ScaledGroup& original) {
-  ConflictSearch search{.nodes = {}, .first = original.last_sequence + 1};
-  for (const auto& replica : stream.replicas) {
-    auto& nodes = search.nodes;
-    nodes.insert(replica.node == original.leader ? nodes.begin() : nodes.end(), replica.node);
-    search.last = std::max(search.last, replica.stream->state.last_seq);
-  }
-  return search;
-}
-
-std::string describe_unread(const ConflictSearch& search, const std::string& cause) {
-  return fmt::format(
-      "sequences {} to {} could not be compared: {}", search.first, search.last, cause);
-}
-
 std::string describe_sequence_ranges(const cluster::RaftGroupView& stream) {
   std::vector<std::string> parts;
   for (const auto& replica : stream.replicas) {
@@ -70,75 +44,44 @@ std::string describe_sequence_ranges(const cluster::RaftGroupView& stream) {
   return base::join(parts, ", ");
 }
 
-class ConflictFinder {
- public:
-  explicit ConflictFinder(Context& context)
-      : context_(context),
-        access_(context.plan, context.poller),
-        reader_(context, access_, kReadTimeout) {}
-
-  // Each round reads one replica of every stream, so that the leaders can move together.
-  Result<Failures> compare(Groups streams) {
-    for (const auto* stream : streams)
-      searches_.emplace(stream->key(), plan_search(*stream, context_.scaled.at(stream->key())));
-
-    for (std::size_t round = 0; !streams.empty(); ++round) {
-      std::map<std::string, std::string> leaders;
-      std::erase_if(streams, [&](const auto* stream) {
-        const auto& search = searches_.at(stream->key());
-        return search.last < search.first || round >= search.nodes.size() ||
-               !search.failure.empty();
-      });
-      for (const auto* stream : streams)
-        leaders[stream->key()] = searches_.at(stream->key()).nodes[round];
-      for (const auto& [key, cause] : TRY(transfer_leaders(context_, leaders, kReadTimeout)))
-        searches_.at(key).failure = describe_unread(searches_.at(key), cause);
-      TRY(for_each_group(context_,
-                         "comparing the messages since the scale-up",
-                         streams,
-                         Concurrency::transfers,
-                         [&](const auto& stream) { return advance(stream, round); }));
-    }
-
-    Failures failures;
-    for (const auto& [key, search] : searches_) {
-      if (!search.failure.empty()) failures[key] = search.failure;
-    }
-    return failures;
+// Compares each replica with that of the original leader, which a scale-down keeps.
+Result<Failures> compare_since_scale_up(Context& context, const Groups& streams) {
+  using Comparison = ReplicaReader::Comparison;
+  std::vector<Comparison> all;
+  Failures failures;  // has every key from the start, so that the threads need no lock
+  for (const auto* stream : streams) {
+    const auto& original = context.scaled.at(stream->key());
+    Comparison one{.stream = stream,
+                   .nodes = ReplicaReader::leader_first(*stream, original.leader),
+                   .first = original.last_sequence + 1};
+    for (const auto& replica : stream->replicas)
+      one.last = std::max(one.last, replica.stream->state.last_seq);
+    if (one.first <= one.last) all.push_back(std::move(one));
+    failures.try_emplace(stream->key());
   }
 
- private:
-  // Called on several threads, for different streams. Fails only if the run is canceled.
-  Result<void> advance(const cluster::RaftGroupView& stream, std::size_t round) {
-    auto& search = searches_.at(stream.key());
-    if (!search.failure.empty()) return {};
-    auto content = read(stream, search, search.nodes[round]);
-    if (!content) {
-      if (content.error().code == base::ErrorCode::canceled) return std::move(content).error();
-      search.nodes.clear();
-      if (!is_deleted(context_, stream))
-        search.failure = describe_unread(search, content.error().what);
-    } else if (round == 0) {
-      search.kept = *std::move(content);
+  const auto compare = [&](Comparison& one, ReplicaContent content) -> Result<void> {
+    auto& conflict = failures.at(one.stream->key());
+    if (one.round == 0) {
+      one.reference = std::move(content);
     } else {
-      search.failure =
-          describe_conflict(stream.replicas.front().stream->config, search.kept, *content);
+      conflict =
+          describe_conflict(one.stream->replicas.front().stream->config, one.reference, content);
     }
+    if (!conflict.empty()) one.nodes.clear();
     return {};
-  }
-
-  Result<ReplicaContent> read(const cluster::RaftGroupView& stream,
-                              const ConflictSearch& search,
-                              const std::string& node) {
-    TRY(access_.check(stream));
-    return reader_.read(stream, node, search.first, search.last);
-  }
-
-  Context& context_;
-  cluster::StreamAccess access_;
-  ContentReader reader_;
-  std::map<std::string, ConflictSearch> searches_;  // by key
-};
+  };
+  const auto note_unread = [&](const Comparison& one, const base::Error& error) -> Result<void> {
+    failures.at(one.stream->key()) = fmt::format(
+        "sequences {} to {} could not be compared: {}", one.first, one.last, error.what);
+    return {};
+  };
+  TRY(ReplicaReader(context, kReadTimeout)
+          .compare_messages(std::move(all),
+                            {"comparing the messages since the scale-up", compare, note_unread}));
+  std::erase_if(failures, [](const auto& failure) { return failure.second.empty(); });
+  return failures;
+}
 
 }  // namespace
 
@@ -195,7 +138,7 @@ Result<Failures> find_conflicting_streams(Context& context,
       failures[key] = fmt::format("{} ({})", damaged.at(key), describe_sequence_ranges(group));
     }
   }
-  failures.merge(TRY(ConflictFinder(context).compare(std::move(streams))));
+  failures.merge(TRY(compare_since_scale_up(context, streams)));
 
   findings::Findings found;
   for (const auto& [key, reason] : failures) {

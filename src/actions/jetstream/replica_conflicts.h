@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 #include "actions/common/best_effort.h"
-#include "actions/jetstream/content_reader.h"
+#include "actions/jetstream/replica_reader.h"
 
 #include <string>
 

@@ -29,10 +29,7 @@ namespace {
 
 using base::Error;
 using base::ErrorCode;
-using base::Json;
 using base::Result;
-
-// ---- comparing readings
 
 // Returns whether a message that `later` has was missing in `earlier`. Each server removes expired
 // messages by its own clock.
@@ -113,112 +110,6 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
                            lacking.size() == 1 ? "is missing" : "are missing"));
 }
 
-// ---- reading replicas
-
-// Reads the replicas of one stream by making each the leader in turn.
-class ReplicaReader {
- public:
-  ReplicaReader(Context& context, const cluster::RaftGroupView& stream)
-      : context_(context), stream_(stream), access_(context.plan, context.poller) {}
-
-  // Leaves the candidate as the leader.
-  Result<StreamReadings> read_all(const std::string& candidate, const std::set<std::string>& omit) {
-    TRY(access_.check(stream_));
-    StreamReadings readings;
-    readings.config = stream_.replicas.front().stream->config;
-    readings.candidate_before = TRY(read(candidate));
-    for (const auto& replica : stream_.replicas) {
-      if (replica.node == candidate || omit.contains(replica.node)) continue;
-      auto other = read(replica.node);
-      if (!other) {
-        static_cast<void>(make_leader(candidate));
-        return std::move(other).error();
-      }
-      readings.others.push_back(*std::move(other));
-    }
-    readings.candidate_after = TRY(read(candidate));
-    TRY(read_consumers(readings));
-    return readings;
-  }
-
- private:
-  Result<void> make_leader(const std::string& node) {
-    return require_success(transfer_leaders(context_, {{stream_.key(), node}}));
-  }
-
-  Result<ReplicaReading> read(const std::string& node) {
-    constexpr auto kTimeout = std::chrono::seconds(30);
-    ReplicaReading reading;
-    TRY(retry(context_, kTimeout, [&]() -> Result<void> {
-      TRY(make_leader(node));
-      reading = TRY(read_leader(node));
-      return {};
-    }));
-    return reading;
-  }
-
-  // Requests INFO after the anchor message, because only INFO shows which server is responding.
-  Result<ReplicaReading> read_leader(const std::string& node) {
-    auto* api = TRY(access_.api(stream_));
-    if (anchor_ == 0) anchor_ = TRY(access_.info(stream_))["state"]["last_seq"].unsigned_integer();
-    const auto message = api->request(stream_, "MSG.GET", Json::object({{"seq", anchor_}}));
-    if (!message && message.error().code == ErrorCode::timeout) return message.error();
-    const auto info = TRY(api->request(stream_, "INFO", Json::object({{"deleted_details", true}})));
-    if (info["cluster"]["leader"].text() != node)
-      return Error(ErrorCode::timeout, node + " lost leadership while its replica was being read");
-
-    const auto& state = info["state"];
-    ReplicaReading reading{.node = node,
-                           .first = state["first_seq"].unsigned_integer(),
-                           .last = state["last_seq"].unsigned_integer(),
-                           .first_time = cluster::time_of_message(state["first_ts"].text()),
-                           .anchor_time = cluster::time_of_message(
-                               message ? (*message)["message"]["time"].text() : "")};
-    reading.clock = TRY(clock_of(node));
-    for (const auto& sequence : state["deleted"].items())
-      reading.deleted.push_back(sequence.unsigned_integer());
-    std::ranges::sort(reading.deleted);
-    std::erase_if(reading.deleted, [&](auto sequence) { return sequence < reading.first; });
-    // Treat a replica without messages as an empty range, regardless of the sequences it reports.
-    if (state["messages"].unsigned_integer() == 0) reading.first = reading.last + 1;
-
-    const auto listed = reading.last + 1 - reading.first - reading.deleted.size();
-    if (listed != state["messages"].unsigned_integer() && reading.first <= reading.last)
-      return Error(ErrorCode::protocol,
-                   fmt::format("{} reports {} messages but lists {} sequence numbers",
-                               node,
-                               state["messages"].unsigned_integer(),
-                               listed));
-    return reading;
-  }
-
-  // Records the consumers' positions. Work queue and interest streams remove acked messages, and
-  // each replica does so at a different time.
-  Result<void> read_consumers(StreamReadings& readings) {
-    if (readings.config.retention == "limits") return {};
-    const auto now = TRY(poll_all_streams(context_));
-    const auto groups = cluster::raft_groups(now);
-    const auto consumers = cluster::consumer_states(groups, stream_);
-    readings.acknowledged = cluster::common_ack_floor(consumers);
-    for (const auto* consumer : consumers)
-      readings.delivered = std::max(readings.delivered, consumer->delivered.stream_seq);
-    return {};
-  }
-
-  // Returns the time of the node's server.
-  Result<base::WallTime> clock_of(const std::string& node) {
-    const auto now = context_.poller.fetch(cluster::Freshness::health(node));
-    const auto* sample = now.find(node);
-    if (!sample || !sample->varz) return Error(ErrorCode::timeout, node + " is not responding");
-    return sample->varz->now;
-  }
-
-  Context& context_;
-  const cluster::RaftGroupView& stream_;
-  cluster::StreamAccess access_;
-  std::uint64_t anchor_ = 0;
-};
-
 }  // namespace
 
 DroppedMessages find_dropped(const StreamReadings& readings) {
@@ -273,7 +164,28 @@ Result<StreamReadings> read_replicas(Context& context,
                                      const cluster::RaftGroupView& stream,
                                      const std::string& candidate,
                                      const std::set<std::string>& omit) {
-  return ReplicaReader(context, stream).read_all(candidate, omit);
+  ReplicaReader reader(context, std::chrono::seconds(30));
+  std::uint64_t anchor = 0;
+  StreamReadings readings;
+  readings.config = stream.replicas.front().stream->config;
+  readings.candidate_before = TRY(reader.read_sequences(stream, candidate, anchor));
+  for (const auto& replica : stream.replicas) {
+    if (replica.node == candidate || omit.contains(replica.node)) continue;
+    auto other = reader.read_sequences(stream, replica.node, anchor);
+    if (!other) static_cast<void>(transfer_leaders(context, {{stream.key(), candidate}}));
+    readings.others.push_back(TRY(std::move(other)));
+  }
+  readings.candidate_after = TRY(reader.read_sequences(stream, candidate, anchor));
+  if (readings.config.retention == "limits") return readings;
+
+  // Work queue and interest streams remove acked messages, each replica at a different time.
+  const auto now = TRY(poll_all_streams(context));
+  const auto groups = cluster::raft_groups(now);
+  const auto consumers = cluster::consumer_states(groups, stream);
+  readings.acknowledged = cluster::common_ack_floor(consumers);
+  for (const auto* consumer : consumers)
+    readings.delivered = std::max(readings.delivered, consumer->delivered.stream_seq);
+  return readings;
 }
 
 Result<Failures> find_differing_streams(Context& context,

@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 #include "actions/common/best_effort.h"
-#include "cluster/raft_groups.h"
+#include "actions/jetstream/replica_reader.h"
 
 #include <cstdint>
 #include <map>
@@ -19,19 +19,6 @@
 // a message is missing from one replica but present in a replica that is read later, the two really
 // differ, even under load.
 namespace actions {
-
-// The message sequence numbers that one stream replica held at one point in time.
-struct ReplicaReading {
-  std::string node;
-  std::uint64_t first = 1;
-  std::uint64_t last = 0;
-  std::vector<std::uint64_t> deleted = {};  // gaps between `first` and `last`, ascending
-  base::WallTime first_time{};              // timestamp of the first message
-  // The timestamp of a reference message, which is looked up by the same sequence number on every
-  // replica. Zero if this replica does not have that message.
-  base::WallTime anchor_time{};
-  base::WallTime clock{};  // the server's time just after the reading
-};
 
 // The sequence numbers read from each replica of one stream, in reading order. The candidate (the
 // replica to keep) is read both first and last.
