@@ -22,16 +22,6 @@ namespace {
 
 constexpr std::size_t kMaxNamedAdvisories = 3;
 
-// Without a history, the files and the running versions still show a later change.
-run::ClusterHistory read_history_or_empty(const Session& session) {
-  auto history = run::read_history(session.plan, session.executors);
-  return history ? *std::move(history) : run::ClusterHistory();
-}
-
-bool has_succeeded(const run::HistoryEntry& entry) {
-  return entry.result == id_of(run::Reason::succeeded);
-}
-
 // Returns whether the attempts directly before `change`, with the same files, have touched the member.
 bool was_touched_by_failed_attempt(const run::ClusterHistory& history,
                                    const run::HistoryEntry& change,
@@ -42,7 +32,7 @@ bool was_touched_by_failed_attempt(const run::ClusterHistory& history,
   for (const auto& entry : copy->entries | std::views::reverse) {
     if (is_earlier && run::changes_config(entry)) {
       if (entry.config_backup != change.config_backup || entry.command != change.command ||
-          has_succeeded(entry))
+          entry.has_succeeded())
         return false;
       if (std::ranges::contains(entry.servers, member)) return true;
     }
@@ -56,7 +46,7 @@ run::HistoryEntry find_undone_reload(const run::ClusterHistory& history,
                                      const run::HistoryEntry& change,
                                      const std::string& member) {
   const auto* copy = history.copy_of(member);
-  if (copy == nullptr || change.command != run::kRollbackCommand || has_succeeded(change))
+  if (copy == nullptr || change.command != run::kRollbackCommand || change.has_succeeded())
     return change;
   for (const auto& entry : copy->entries | std::views::reverse) {
     if (entry.config_backup == change.config_backup && entry.command != change.command)
@@ -163,7 +153,7 @@ bool has_run_version(const Session& session,
   const auto* copy = history.copy_of(node);
   const auto is_proof = [&](const run::HistoryEntry& entry) {
     return std::ranges::contains(entry.servers, node) &&
-           (entry.from == std::vector{version} || (entry.to == version && has_succeeded(entry)));
+           (entry.from == std::vector{version} || (entry.to == version && entry.has_succeeded()));
   };
   return copy != nullptr && std::ranges::any_of(copy->entries, is_proof) &&
          (platform::traits_of(session.plan.find(node)->executor).uses_images ||
@@ -202,27 +192,11 @@ findings::Findings check_added_advisories(const Session& session,
            .remedy = "Choose a later patch with --to."}};
 }
 
-findings::Findings check_version_of_rollback(const Session& session,
-                                             const Review& review,
-                                             const run::ClusterHistory& history,
-                                             const plan::Node& node) {
-  const auto& undone = *session.source.undoes;
-  const run::VersionRollback rollback{
-      node.name, release::running_version(node, review.now), review.plan.release.version};
-  // A Pod that is recreated during a run gets the new template, and the run may then skip it.
-  const bool was_run_whole = has_succeeded(undone) && undone.runs.size() == 1;
-  if (std::ranges::contains(undone.servers, node.name) || !was_run_whole ||
-      rollback.running == rollback.goal)
-    return run::check_later_versions(history, undone, rollback);
-  return {run::kUntouchedServer.at(
-      node.name, "The run did not change this Pod, but it shares the template of the others.")};
-}
-
 }  // namespace
 
 std::vector<std::string> servers_to_restore(const Session& session) {
   const auto& change = *session.source.undoes;
-  const auto history = read_history_or_empty(session);
+  const auto history = run::read_history_or_empty(session.plan, session.executors);
   std::vector<std::string> servers;
   for (const auto& node : session.plan.nodes) {
     if (std::ranges::contains(change.servers, node.name) ||
@@ -234,7 +208,7 @@ std::vector<std::string> servers_to_restore(const Session& session) {
 
 findings::Findings check_rollback_run(const Session& session, const Review& review) {
   if (session.settings.command != run::kRollbackCommand) return {};
-  const auto history = read_history_or_empty(session);
+  const auto history = run::read_history_or_empty(session.plan, session.executors);
   findings::Findings found;
   if (!session.source.files.restores.empty()) {
     for (const auto& [name, change] : review.config_changes) {
@@ -244,9 +218,17 @@ findings::Findings check_rollback_run(const Session& session, const Review& revi
     return found;
   }
 
+  const auto& undone = session.source.undoes;
   for (const auto& node : review.plan.nodes) {
-    if (session.source.undoes && review.plan.is_selected(node.name))
-      findings::append(found, check_version_of_rollback(session, review, history, node));
+    if (!undone || !review.plan.is_selected(node.name)) continue;
+    // A Pod that is recreated during a run gets the new template, and the run may then skip it.
+    const bool was_run_whole = undone->has_succeeded() && undone->runs.size() == 1;
+    const run::VersionRollback rollback{
+        node,
+        release::running_version(node, review.now),
+        review.plan.release.version,
+        was_run_whole && !std::ranges::contains(undone->servers, node.name)};
+    findings::append(found, run::check_later_versions(history, *undone, rollback));
   }
   findings::append(found, check_added_advisories(session, review, history));
   return found;

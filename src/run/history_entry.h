@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/units.h"
+#include "run/exit_code.h"
 
 #include <cstdint>
 #include <string>
@@ -42,6 +43,8 @@ struct HistoryEntry {
   std::string result = {};  // the ID of a Reason, or kUnfinishedResult
 
   bool changes_version() const { return !from.empty(); }
+
+  bool has_succeeded() const { return result == id_of(Reason::succeeded); }
 
   // Returns whether both describe one change, possibly at different times.
   bool is_same_change(const HistoryEntry& other) const;

@@ -3,13 +3,15 @@
 
 #include "base/text.h"
 #include "checks/later_changes.h"
-#include "run/exit_code.h"
+#include "platform/platform.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
 namespace run {
+
+namespace {
 
 const findings::Kind kUntouchedServer(
     {.id = "untouched-server",
@@ -21,8 +23,6 @@ const findings::Kind kUntouchedServer(
          "restart it. Either it picked up the shared version, or somebody has upgraded it on "
          "purpose.\n\nIf you accept the risk, this server is rolled back too."});
 
-namespace {
-
 bool was_rolled_back(const HistoryEntry& entry) {
   return entry.result == id_of(Reason::rolled_back) ||
          entry.result == id_of(Reason::rolled_back_elsewhere) ||
@@ -32,7 +32,7 @@ bool was_rolled_back(const HistoryEntry& entry) {
 // Returns whether the change accounts for a server that runs `version`.
 bool may_leave_version(const HistoryEntry& change, const std::string& version) {
   if (version == change.to) return !was_rolled_back(change);
-  return change.result != id_of(Reason::succeeded) && std::ranges::contains(change.from, version);
+  return !change.has_succeeded() && std::ranges::contains(change.from, version);
 }
 
 }  // namespace
@@ -46,8 +46,12 @@ std::string name_of_change(const HistoryEntry& entry) {
 }
 
 bool is_undone(const HistoryEntry& entry) {
-  return was_rolled_back(entry) ||
-         (entry.command == kRollbackCommand && entry.result == id_of(Reason::succeeded));
+  return was_rolled_back(entry) || (entry.command == kRollbackCommand && entry.has_succeeded());
+}
+
+ClusterHistory read_history_or_empty(const plan::Plan& plan, platform::Executors& executors) {
+  auto history = read_history(plan, executors);
+  return history ? *std::move(history) : ClusterHistory();
 }
 
 findings::Findings check_later_versions(const ClusterHistory& history,
@@ -55,11 +59,18 @@ findings::Findings check_later_versions(const ClusterHistory& history,
                                         const VersionRollback& rollback) {
   const auto& running = rollback.running;
   if (running == rollback.goal) return {};
-  auto later = history.changes_after(undone, rollback.node);
+  if (rollback.is_untouched) {
+    return {kUntouchedServer.at(
+        rollback.node.name,
+        platform::uses_pod_template(rollback.node)
+            ? "The run did not change this Pod, but it shares the template of the others."
+            : fmt::format("The server has been restarted with {} outside this run.", running))};
+  }
+  auto later = history.changes_after(undone, rollback.node.name);
   // Skip the runs that have left this server's version as it was.
   std::erase_if(later, [&](const HistoryEntry& entry) {
     return !entry.changes_version() || was_rolled_back(entry) ||
-           (entry.result != id_of(Reason::succeeded) &&
+           (!entry.has_succeeded() &&
             (entry.to == rollback.goal || std::ranges::contains(entry.from, running)));
   });
 
@@ -70,7 +81,7 @@ findings::Findings check_later_versions(const ClusterHistory& history,
     causes.push_back(fmt::format("a restart with {} outside natsctl", running));
   if (causes.empty()) return {};
   return {checks::kChangedSince.at(
-      rollback.node,
+      rollback.node.name,
       fmt::format("The version has been changed since, by {}.", base::join(causes, ", and by ")),
       "Find out why, before you go back to " + rollback.goal + ".")};
 }

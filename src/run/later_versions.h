@@ -7,19 +7,21 @@
 #include <string>
 
 // Detects that a server's version has been changed after the change that a rollback undoes
-// (invariant I47). No I/O.
+// (invariant I47). Serves a run's own rollback, and one that is a new run.
 namespace run {
-
-extern const findings::Kind kUntouchedServer;
 
 // The rollback of one server.
 struct VersionRollback {
-  std::string node;
+  const plan::Node& node;
   std::string running;  // empty if the server does not respond
   std::string goal;
+  bool is_untouched = false;  // the change that is undone has not restarted the server
 };
 
-// Returns the risks that name the later runs, or a change outside natsctl.
+// Without a history, the files and the running versions still show a later change.
+ClusterHistory read_history_or_empty(const plan::Plan& plan, platform::Executors& executors);
+
+// Returns the risks that name the later runs, a change outside natsctl, or an untouched server.
 findings::Findings check_later_versions(const ClusterHistory& history,
                                         const HistoryEntry& undone,
                                         const VersionRollback& rollback);

@@ -67,21 +67,19 @@ findings::Findings check_changes_since(const plan::Plan& plan,
                                        const cluster::Snapshot& now,
                                        platform::Executors& executors) {
   // Another run cannot change a version without taking over an unfinished one.
-  auto history = state.phase == Phase::finished ? read_history(plan, executors) : ClusterHistory();
-  if (!history) history = ClusterHistory();
+  const auto history =
+      state.phase == Phase::finished ? read_history_or_empty(plan, executors) : ClusterHistory();
   const auto change = change_of(state);
   findings::Findings found;
   for (const auto& node : nodes_to_roll_back(state, now)) {
     const auto* sample = now.find(node);
     const VersionRollback rollback{
-        node, sample && sample->varz ? sample->varz->version : "", state.version_before(node)};
-    if (is_ahead(state, node, now) && !platform::uses_pod_template(*plan.find(node))) {
-      found.push_back(kUntouchedServer.at(
-          node,
-          fmt::format("The server has been restarted with {} outside this run.", state.release)));
-    } else if (is_changed(state.phase_of(node)) && !rollback.goal.empty()) {
-      findings::append(found, check_later_versions(*history, change, rollback));
-    }
+        *plan.find(node),
+        sample && sample->varz ? sample->varz->version : "",
+        state.version_before(node),
+        is_ahead(state, node, now) && !platform::uses_pod_template(*plan.find(node))};
+    if (rollback.is_untouched || (is_changed(state.phase_of(node)) && !rollback.goal.empty()))
+      findings::append(found, check_later_versions(history, change, rollback));
   }
   return found;
 }
