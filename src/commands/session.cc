@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/session.h"
 
-#include "base/text.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/operations/operation.h"
 #include "gates/conditions.h"
@@ -9,7 +8,6 @@
 #include "output/console.h"
 #include "platform/platform.h"
 #include "platform/required_tools.h"
-#include "platform/runbook.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 
@@ -107,24 +105,6 @@ void Session::mention_missing() const {
 
 release::DownloadOptions download_options() {
   return {.on_progress = [](const std::string& text) { output::print_error(text); }};
-}
-
-std::string Session::cluster_identity() const {
-  std::set<std::string> servers;
-  for (const auto* list : {&plan.nodes, &plan.excluded_nodes}) {
-    for (const auto& node : *list)
-      servers.insert(base::join(
-          {node.name, node.client.text(), node.executor.host, platform::service_name(node)}, " "));
-  }
-  if (target_) {
-    for (const auto& node : plan.nodes) {
-      const auto& places = target_->stored().places;
-      if (!places.contains(node.name)) continue;
-      for (const auto& [name, value] : places.at(node.name).settings)
-        servers.insert(base::join({name, value}, " "));
-    }
-  }
-  return base::join({servers.begin(), servers.end()}, "\n");
 }
 
 std::vector<std::string> Session::servers() const {

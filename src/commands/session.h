@@ -52,6 +52,8 @@ class Session {
   // Returns null if the session only monitors its cluster, or has started that cluster itself.
   Target* target() const { return target_.get(); }
 
+  StoredTarget stored_target() const { return target_ ? target_->stored() : StoredTarget(); }
+
   // Returns a copy of this session that uses `variant` as its plan, for example to target an
   // intermediate version. Both sessions share the same connections.
   Session with(plan::Plan variant) const;
@@ -66,10 +68,6 @@ class Session {
 
   // Prints the missing servers. For commands that have no preflight checks to report them.
   void mention_missing() const;
-
-  // Returns a text that tells this cluster from others with the same names and ports, for its state
-  // lock. Plans that list different servers of a cluster are kept apart by the leases instead.
-  std::string cluster_identity() const;
 
   // Returns the names of the members in plan order, then the temporary node.
   std::vector<std::string> servers() const;

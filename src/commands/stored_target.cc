@@ -4,8 +4,6 @@
 #include "base/files.h"
 #include "commands/run_variables.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 namespace commands {
@@ -121,14 +119,6 @@ base::Result<std::optional<StoredTarget>> read_target(const run::RunStore& store
                      file.string() +
                          " is damaged, so the run's cluster is unknown; repeat the "
                          "run's original command, which takes the run over");
-}
-
-bool may_be_same_cluster(const StoredTarget& earlier, const StoredTarget& now) {
-  return std::ranges::all_of(now.places, [&](const auto& entry) {
-    const auto before = earlier.places.find(entry.first);
-    return before == earlier.places.end() ||
-           platform::describe_move(before->second, entry.second).empty();
-  });
 }
 
 }  // namespace commands

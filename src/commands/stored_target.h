@@ -54,8 +54,4 @@ base::Result<void> write_target(const run::RunStore& store,
 base::Result<std::optional<StoredTarget>> read_target(const run::RunStore& store,
                                                       const std::string& run);
 
-// Returns false if a node of both is in different places, as in clusters that share their names and
-// addresses. No I/O.
-bool may_be_same_cluster(const StoredTarget& earlier, const StoredTarget& now);
-
 }  // namespace commands

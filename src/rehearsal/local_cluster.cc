@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/without_repeats.h"
 #include "cluster/snapshot_summary.h"
+#include "commands/same_cluster.h"
 #include "commands/session.h"
 #include "config/temp_node_config.h"
 #include "gates/gate_waiter.h"
@@ -188,7 +189,7 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
 }
 
 int run_locked(commands::Session& session, Result<void> (*operation)(LocalCluster&)) {
-  const auto lock = session.settings.store().lock(session.cluster_identity(),
+  const auto lock = session.settings.store().lock(commands::state_lock_name(session),
                                                   {.description = "natsctl up or down", .run = ""});
   if (!lock) return output::fail(session.settings.output, run::Reason::locked, lock.error().what);
   LocalCluster cluster{.plan = session.plan,
