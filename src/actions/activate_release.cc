@@ -53,23 +53,13 @@ base::Result<void> activate_previous_release(Context& context) {
   return executor->activate(version);
 }
 
-std::vector<std::string> activation_commands(const Manual& manual, const playbook::Step& step) {
-  const auto* runbook = manual.runbook_of(step);
-  return runbook ? runbook->activate() : Lines();
-}
-
-std::vector<std::string> revert_commands(const Manual& manual, const playbook::Step& step) {
-  const auto* runbook = manual.runbook_of(step);
-  return runbook ? runbook->revert() : Lines();
-}
-
 }  // namespace
 
 Action activate_release_action() {
   return {.name = "activate-release",
           .probe = probe_activation,
           .apply = stage_and_activate,
-          .manual_commands = activation_commands};
+          .manual_commands = platform_commands<&platform::Runbook::activate>};
 }
 
 Action revert_release() {
@@ -81,7 +71,7 @@ Action revert_release() {
                                        : probe_active_release(context, version);
               },
           .apply = activate_previous_release,
-          .manual_commands = revert_commands};
+          .manual_commands = platform_commands<&platform::Runbook::revert>};
 }
 
 }  // namespace actions

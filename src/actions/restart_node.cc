@@ -107,18 +107,13 @@ StepResult wait_for_eviction(Context& context) {
   return is_draining ? stop_by_lame_duck_mode(context, *node, server) : StepResult();
 }
 
-Lines restart_commands(const Manual& manual, const playbook::Step& step) {
-  const auto* runbook = manual.runbook_of(step);
-  return runbook ? runbook->restart() : Lines();
-}
-
 }  // namespace
 
 Action restart_node() {
   return {.name = "restart-node",
           .probe = probe_restart,
           .apply = restart_member,
-          .manual_commands = restart_commands};
+          .manual_commands = platform_commands<&platform::Runbook::restart>};
 }
 
 Action await_eviction() {

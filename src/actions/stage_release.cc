@@ -111,18 +111,13 @@ base::Result<void> stage_on_nodes(Context& context) {
       base::join(errors, "\n"));
 }
 
-std::vector<std::string> manual_commands(const Manual& manual, const playbook::Step& step) {
-  const auto* runbook = manual.runbook_of(step);
-  return runbook ? runbook->stage() : Lines();
-}
-
 }  // namespace
 
 Action stage_release() {
   return {.name = "stage-release",
           .probe = probe_staged,
           .apply = stage_on_nodes,
-          .manual_commands = manual_commands};
+          .manual_commands = platform_commands<&platform::Runbook::stage>};
 }
 
 }  // namespace actions

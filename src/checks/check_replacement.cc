@@ -266,31 +266,23 @@ class ReplacementCheck {
       refuse(node_->name,
              "Moving streams requires system account access, which natsctl does not have.",
              "Pass credentials with --system-user or --system-creds.");
-    if (mixes_versions(rules::Behavior("scales-by-desired-state"),
-                       rules::Behavior("scales-by-desired-state")))
+    rules::Versions versions;  // of the JetStream servers
+    for (const auto& [name, sample] : input_.now.nodes) {
+      if (sample.jetstream && sample.varz) versions.insert(sample.varz->version);
+    }
+    if (rules::Behavior("scales-by-desired-state").divides(versions))
       refuse(node_->name,
              rules::with_releases(
                  "Stream moves stall when only some servers run {scales-by-desired-state}."),
              "Replace servers within the same minor version, and use natsctl upgrade to move to "
              "the next one.");
     // A moved stream never elects a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
-    if (mixes_versions(rules::Behavior("votes-with-term"), rules::Behavior("ignores-old-votes")))
+    if (rules::Behavior("votes-with-term").is_missing_in_any(versions) &&
+        rules::Behavior("ignores-old-votes").is_in_any(versions))
       refuse(
           node_->name,
           rules::with_releases("Stream moves stall when only some servers run {votes-with-term}."),
           "First upgrade to the latest 2.10 patch with natsctl upgrade.");
-  }
-
-  // Returns whether one JetStream server lacks the first behavior while another has the second.
-  bool mixes_versions(const rules::Behavior& lacking, const rules::Behavior& present) const {
-    bool has_older = false;
-    bool has_newer = false;
-    for (const auto& [name, sample] : input_.now.nodes) {
-      if (!sample.jetstream || !sample.varz) continue;
-      has_older |= lacking.is_missing_in(sample.varz->version);
-      has_newer |= present.is_in(sample.varz->version);
-    }
-    return has_older && has_newer;
   }
 
   void check_placement(const cluster::RaftGroupView& stream) {

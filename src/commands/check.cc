@@ -70,7 +70,7 @@ int check_plan(const Settings& settings, const PlanSource& source) {
                             (source.is_file() && !output::other_releases(plan, review.now).empty());
     if (has_target) {
       context.json.set("target", review.path.releases.back().version);
-      context.json.set("reviewed", describe_unreviewed(versions_of(review.path)).empty());
+      context.json.set("reviewed", !find_unreviewed(versions_of(review.path)));
       context.json.set("advisories", advisory_change_json(review.advisories()));
     } else {
       context.advice =
@@ -92,7 +92,7 @@ int show_plan(const Settings& settings, const PlanSource& source, const RunOptio
     }
     auto json = playbook::to_json(plan, review.preview);
     json.set("path", versions_of(review.path));
-    json.set("reviewed", describe_unreviewed(versions_of(review.path)).empty());
+    json.set("reviewed", !find_unreviewed(versions_of(review.path)));
     json.set("advisories", advisory_change_json(review.advisories()));
     if (!options.deadline.empty()) json.set("window", window_json(review, options.deadline));
     json.set("findings", output::findings_json(review.findings, plan.policy.accept));

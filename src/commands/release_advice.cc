@@ -104,18 +104,23 @@ std::optional<rules::Advice> find_advice(const rules::Facts& facts, const std::s
       rules::catalog(), facts, release::list_releases({.mirror = mirror}, kListTimeout));
 }
 
-std::string describe_unreviewed(const std::vector<std::string>& versions) {
-  const auto& catalog = rules::catalog();
+std::optional<nats::Version> find_unreviewed(const std::vector<std::string>& versions) {
   for (const auto& text : versions | std::views::reverse) {
-    const auto version = nats::Version::parse(text);
-    if (!version || catalog.has_reviewed(*version)) continue;
-    const auto* series = catalog.series_of(*version);
-    return fmt::format("{} is unreviewed; the review of {} ends at {}",
-                       text,
-                       catalog.reviewed,
-                       (series ? *series : catalog.series.back()).last.text());
+    auto version = nats::Version::parse(text);
+    if (version && !rules::catalog().has_reviewed(*version)) return *std::move(version);
   }
-  return {};
+  return std::nullopt;
+}
+
+std::string describe_unreviewed(const std::vector<std::string>& versions) {
+  const auto version = find_unreviewed(versions);
+  if (!version) return {};
+  const auto& catalog = rules::catalog();
+  const auto* series = catalog.series_of(*version);
+  return fmt::format("{} is unreviewed; the review of {} ends at {}",
+                     version->text(),
+                     catalog.reviewed,
+                     (series ? *series : catalog.series.back()).last.text());
 }
 
 std::string advice_text(const rules::Advice& advice, const Settings& settings) {

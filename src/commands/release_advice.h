@@ -20,7 +20,10 @@ namespace commands {
 // Assesses the running version. Waits up to two seconds for the list of releases at `mirror`.
 std::optional<rules::Advice> find_advice(const rules::Facts& facts, const std::string& mirror);
 
-// Returns a line for the overview if the catalog has not reviewed one of the versions (invariant I45).
+// Returns the last of the versions that the catalog has not reviewed (invariant I45), if any.
+std::optional<nats::Version> find_unreviewed(const std::vector<std::string>& versions);
+
+// Returns a line about that version for the overview, or an empty string.
 std::string describe_unreviewed(const std::vector<std::string>& versions);
 
 // Returns the advice as text. The suggested command reuses the current command's arguments.

@@ -42,6 +42,13 @@ struct Manual {
   std::vector<cluster::RaftGroupView> with_consumers(const cluster::RaftGroupView& stream) const;
 };
 
+// Serves as Action::manual_commands for an action whose commands depend only on the platform.
+template <auto kCommands>
+Lines platform_commands(const Manual& manual, const playbook::Step& step) {
+  const auto* runbook = manual.runbook_of(step);
+  return runbook ? (runbook->*kCommands)() : Lines();
+}
+
 // Returns the shell functions that a runbook needs for operating on streams and consumers (see
 // await_group()), or an empty string if none are needed.
 std::string stream_functions(const Manual& manual);
