@@ -150,9 +150,9 @@ std::optional<int> review_rollback(Session& session,
     if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   }
 
-  const auto overview =
-      output::overview_of_rollback(state, session.poller->cached(), settings.terminal()) +
-      overview_of_target(session);
+  const auto overview = output::overview_of_rollback(
+                            session.plan, state, session.poller->cached(), settings.terminal()) +
+                        overview_of_target(session);
   if (options.dry_run) {
     if (is_text) output::print(overview + "\n");
     return print_verdict(settings, found, session.plan.policy.accept);

@@ -4,9 +4,11 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "output/overview.h"
-#include "platform/platform.h"
+#include "plan/pod_order.h"
+#include "platform/audit.h"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/core.h>
 
@@ -33,11 +35,47 @@ const findings::Kind kCannotUpgradePart(
      .severity = findings::Severity::error,
      .why = "The servers that --only leaves out could not safely stay as they are.",
      .explanation =
-         "The Pods of a StatefulSet share one template, so any Pod that is recreated would get the "
-         "new version. A path with intermediate versions would leave servers more than one step "
-         "apart. And a server that an unfinished run was changing may start the new version at any "
-         "time.\n\nTo spread such an upgrade over several windows, use --deadline and `natsctl "
-         "resume`."});
+         "Kubernetes can keep only the lowest-numbered Pods of a StatefulSet on their version, and "
+         "none if you have set the update strategy OnDelete. A path with intermediate versions "
+         "would "
+         "leave servers more than one step apart, so use --deadline and `natsctl resume` to spread "
+         "it "
+         "over several windows. And a server that an unfinished run was changing may start the new "
+         "version at any time."});
+
+bool runs_target(const Review& review, const std::string& member) {
+  const auto* sample = review.now.find(member);
+  return sample != nullptr && sample->varz &&
+         sample->varz->version == review.path.releases.back().version;
+}
+
+// Returns an error if the member is a Pod that Kubernetes could not keep on its version.
+std::optional<findings::Finding> check_pod_can_stay(const Review& review, const std::string& name) {
+  const auto& plan = review.plan;
+  const auto is_done = [&](const std::string& member) { return runs_target(review, member); };
+  std::vector<std::string> pods;
+  for (const auto& node : plan.nodes) {
+    if (plan::share_stateful_set(node, *plan.find(name)) && !is_done(node.name))
+      pods.push_back(node.name);
+  }
+  const auto is_selected = [&](const std::string& pod) { return plan.is_selected(pod); };
+  const auto selected = std::ranges::count_if(pods, is_selected);
+  if (selected == 0) return std::nullopt;
+  if (!findings::with_id(review.findings, platform::kPodNotHeld.id).empty()) {
+    return kCannotUpgradePart.at(
+        name,
+        "With the update strategy OnDelete, an eviction would change this Pod's version.",
+        "Select the whole StatefulSet, or set its update strategy to RollingUpdate.");
+  }
+
+  plan::sort_pods(pods, plan, is_done);
+  if (std::none_of(std::ranges::find(pods, name), pods.end(), is_selected)) return std::nullopt;
+  pods.resize(static_cast<std::size_t>(selected));
+  return kCannotUpgradePart.at(
+      name,
+      "Kubernetes can keep only the lowest-numbered Pods on an earlier version.",
+      fmt::format("Begin with --only {}.", base::join(pods, ",")));
+}
 
 }  // namespace
 
@@ -70,10 +108,8 @@ std::vector<std::string> servers_left_behind(const Review& review) {
   if (playbook::release_change_of(review.preview.steps) == playbook::ReleaseChange::none) return {};
   std::vector<std::string> names;
   for (const auto& node : review.plan.nodes) {
-    const auto* sample = review.now.find(node.name);
-    const bool is_done = sample != nullptr && sample->varz &&
-                         sample->varz->version == review.path.releases.back().version;
-    if (!review.plan.is_selected(node.name) && !is_done) names.push_back(node.name);
+    if (!review.plan.is_selected(node.name) && !runs_target(review, node.name))
+      names.push_back(node.name);
   }
   return names;
 }
@@ -105,12 +141,8 @@ findings::Findings check_partial_upgrade(const Review& review) {
 
   findings::Findings found;
   for (const auto& name : left) {
-    const auto is_selected = [&](const plan::Node* peer) { return plan.is_selected(peer->name); };
-    if (platform::uses_pod_template(*plan.find(name)) &&
-        std::ranges::any_of(plan.nodes_of_cluster(plan.cluster_of(name)), is_selected)) {
-      found.push_back(kCannotUpgradePart.at(name,
-                                            "This Pod shares its template with a selected one.",
-                                            "Select the whole StatefulSet, or use --deadline."));
+    if (auto error = check_pod_can_stay(review, name)) {
+      found.push_back(*std::move(error));
     } else if (review.predecessor && review.predecessor->node_in_progress == name) {
       found.push_back(kCannotUpgradePart.at(
           name, "An unfinished run was changing this server.", "Add it to --only."));

@@ -487,11 +487,12 @@ std::string overview_of_reload(const plan::Plan& plan,
              terminal);
 }
 
-std::string overview_of_rollback(const run::RunState& state,
+std::string overview_of_rollback(const plan::Plan& plan,
+                                 const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal) {
   auto nodes = run::nodes_to_roll_back(state, now);
-  run::sort_for_rollback(nodes, state, now);
+  run::sort_for_rollback(nodes, plan, state, now);
   Texts previous;
   for (const auto& node : nodes)
     add_once(previous, state.version_before(node));

@@ -97,7 +97,8 @@ std::string overview_of_reload(const plan::Plan& plan,
                                const ReloadDetails& details,
                                const Terminal& terminal);
 
-std::string overview_of_rollback(const run::RunState& state,
+std::string overview_of_rollback(const plan::Plan& plan,
+                                 const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal);
 

@@ -66,6 +66,16 @@ const findings::Kind kInterruptedRun(
          "from restarting the old version. A run was interrupted before it could restore the "
          "original settings. Run `natsctl resume` to finish the run and restore them."});
 
+const findings::Kind kPodNotHeld(
+    {.id = "pod-not-held",
+     .severity = findings::Severity::note,
+     .why = "With the update strategy OnDelete, every new Pod gets the image in the template.",
+     .explanation =
+         "When a run stops between two Pods, natsctl sets a partition that keeps each Pod on its "
+         "version. That needs the RollingUpdate strategy. natsctl does not replace an OnDelete "
+         "that "
+         "you have set, because your next `helm upgrade` or `kubectl apply` would then fail."});
+
 const findings::Kind kKubernetesPermissions(
     {.id = "kubernetes-permissions",
      .severity = findings::Severity::error,

@@ -16,6 +16,7 @@ extern const findings::Kind kCommandLineChanges;
 extern const findings::Kind kDirectoryUnusable;
 extern const findings::Kind kPlanMismatch;
 extern const findings::Kind kInterruptedRun;
+extern const findings::Kind kPodNotHeld;
 extern const findings::Kind kKubernetesPermissions;
 extern const findings::Kind kManagedContainer;
 extern const findings::Kind kTempNodeNotCreated;

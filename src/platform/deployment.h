@@ -62,6 +62,11 @@ class Deployment {
   // release. Idempotent.
   virtual base::Result<void> finish_change() { return {}; }
 
+  // Ensures that the server keeps its release if the platform recreates it (I46). Called whenever a run
+  // stops, or waits for the operator, for one server at a time. The next Releases::activate() ends that.
+  // Idempotent. If the platform cannot ensure it, manual_follow_ups() says so.
+  virtual void hold_change() {}
+
   // Cleans up after a run, and restores deployment settings where it is safe to do so. Called
   // before the run unlocks the cluster, whether or not the run succeeded.
   virtual void end_change() {}

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/node_order.h"
 
+#include "plan/pod_order.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -89,6 +91,13 @@ NodeOrder order_nodes(const plan::Plan& plan,
         }
         return false;
       });
+  if (!includes_upgraded && words == order) {
+    const auto healthy = std::ranges::find_if(
+        result.nodes, [&](const auto& name) { return rank_of("unhealthy-first", name) > 0; });
+    plan::sort_pods({healthy, result.nodes.end()}, plan, [&](const std::string& name) {
+      return view_of(name).version == plan.release.version;
+    });
+  }
   return result;
 }
 

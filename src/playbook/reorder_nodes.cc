@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/reorder_nodes.h"
 
+#include "playbook/playbook.h"
+
 #include <algorithm>
 #include <map>
 
@@ -65,6 +67,9 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
     remaining.push_back(node_steps.node);
   }
   if (remaining.empty()) return std::nullopt;
+  if (view.nodes.at(remaining.front()).has_template &&
+      release_change_of(steps) != ReleaseChange::none)
+    return std::nullopt;  // see plan/pod_order.h
 
   auto nodes = remaining;
   if (is_ordered_by(steps, "meta-leader-last")) {

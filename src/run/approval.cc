@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ranges>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -124,9 +125,15 @@ Result<bool> wait_unless_stopped(Execution& run,
   return !run.is_stop_requested();
 }
 
+// A wait may last as long as a pause (I46).
+Result<void> prepare_to_wait(Execution& run) {
+  run.hold_members();
+  return run.provisions.converge({.kind = Occasion::Kind::wait});
+}
+
 // `done` is the member that was just changed, or empty before the first step.
 Result<WaitResult> wait_for_approval(Execution& run, const std::string& done, const Step& next) {
-  TRY(run.provisions.converge({.kind = Occasion::Kind::wait}));
+  TRY(prepare_to_wait(run));
   // Take a fresh sample for the prompt: the last step may have moved leaders and clients.
   TRY(run.recorder.record(
       {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
@@ -156,8 +163,7 @@ Result<WaitResult> wait_while_held(Execution& run, const Step& next) {
             {.node = next.node, .text = "the hold was released", .data = HoldEnded{}}));
       return true;
     }
-    has_waited = true;
-    TRY(run.provisions.converge({.kind = Occasion::Kind::wait}));
+    if (!std::exchange(has_waited, true)) TRY(prepare_to_wait(run));
     if (reason != run.state().hold) {
       TRY(run.recorder.record(
           {.step = next.id, .node = next.node, .text = reason, .data = HoldStarted{}}));

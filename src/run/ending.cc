@@ -223,6 +223,7 @@ std::string describe_open_request(const Execution& run, const Outcome& outcome) 
 
 base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
   const auto& state = run.state();
+  run.hold_members();
   outcome = unless_replicas_conflict(run, std::move(outcome));
   const auto now = run.context.poller.cached();
   // Another run may have stopped a server, and a lost connection says nothing about any.

@@ -148,6 +148,13 @@ Result<void> Execution::hold_lease() {
   return held;
 }
 
+void Execution::hold_members() {
+  if (!has_begun_change_ || !leases.is_held()) return;
+  const base::CleanupScope cleanup;
+  for (const auto& node : context.plan.nodes)
+    context.executors.at(node.name)->hold_change();
+}
+
 Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome) {
   const base::CleanupScope cleanup;
   std::optional record = record_of(state());

@@ -94,6 +94,9 @@ struct Execution {
   // that is stored on the nodes. See Leases::hold() for errors.
   base::Result<void> hold_lease();
 
+  // Keeps every member on its version while the run waits or is stopped (I46).
+  void hold_members();
+
   // Tells the deployment platforms that the run is stopping, and releases the run's lock on the
   // cluster. If the run has finished and no changes remain to be undone, also deletes
   // the record of the run that is stored on the nodes. Returns the nodes on which that record could

@@ -295,7 +295,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state, run_.context.poller.fetch());
   while (!nodes.empty()) {
-    sort_for_rollback(nodes, state, run_.context.poller.fetch());
+    sort_for_rollback(nodes, run_.context.plan, state, run_.context.poller.fetch());
     const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/next_steps.h"
 
+#include "plan/pod_order.h"
 #include "playbook/playbook.h"
 #include "playbook/turn.h"
 
@@ -98,14 +99,21 @@ std::vector<std::string> nodes_to_roll_back(const RunState& state, const cluster
 }
 
 void sort_for_rollback(std::vector<std::string>& nodes,
+                       const plan::Plan& plan,
                        const RunState& state,
                        const cluster::Snapshot& now) {
-  std::ranges::stable_sort(nodes, {}, [&](const std::string& node) {
+  const auto rank_of = [&](const std::string& node) {
     const auto* sample = now.find(node);
     const bool is_up = sample != nullptr && sample->varz;
     return std::tuple(node != state.node_in_progress() || is_changed(state.phase_of(node)),
                       is_up,
                       is_up && cluster::led_meta_group(*sample) != nullptr);
+  };
+  std::ranges::stable_sort(nodes, {}, rank_of);
+  const auto serving = std::ranges::lower_bound(nodes, std::tuple(true, true, false), {}, rank_of);
+  plan::sort_pods({serving, nodes.end()}, plan, [&](const std::string& node) {
+    const auto* sample = now.find(node);
+    return sample && sample->varz && sample->varz->version != state.release;
   });
 }
 

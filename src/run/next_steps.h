@@ -68,8 +68,9 @@ std::vector<std::string> nodes_to_roll_back(const RunState& state,
                                             const cluster::Snapshot& now = {});
 
 // Sorts `nodes` into rollback order: partly changed or stopped nodes first, and the JetStream meta
-// leader last (invariant I9).
+// leader last (invariant I9). Pods follow plan/pod_order.h instead.
 void sort_for_rollback(std::vector<std::string>& nodes,
+                       const plan::Plan& plan,
                        const RunState& state,
                        const cluster::Snapshot& now);
 

@@ -46,6 +46,14 @@ void find_image_values(const Json& values,
   }
 }
 
+std::vector<ImageValues> find_image_values(const Json& release, const std::string& image) {
+  const auto& defaults = release["chart"]["values"];
+  const auto& own = release["config"];
+  std::vector<ImageValues> found;
+  find_image_values(own.is_null() ? defaults : with_overrides(defaults, own), "", image, found);
+  return found;
+}
+
 // Helm treats a comma as a value separator and a leading dash as an option.
 bool is_plain_value(const std::string& text) {
   constexpr std::size_t kMaxLength = 1000;
@@ -79,14 +87,14 @@ std::string official_chart_version(const Json& release) {
   return is_official && is_plain_value(version) ? version : "";
 }
 
+bool sets_image(const Json& release, const std::string& image) {
+  return !find_image_values(release, image).empty();
+}
+
 std::vector<std::string> values_for_image(const Json& release,
                                           const std::string& former_image,
                                           const std::string& image) {
-  const auto& defaults = release["chart"]["values"];
-  const auto& own = release["config"];
-  std::vector<ImageValues> found;
-  find_image_values(
-      own.is_null() ? defaults : with_overrides(defaults, own), "", former_image, found);
+  const auto found = find_image_values(release, former_image);
   if (found.size() != 1) return {};
   const auto& [path, values] = found.front();
   if (!is_plain_value(path + image)) return {};

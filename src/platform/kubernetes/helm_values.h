@@ -23,6 +23,9 @@ base::Json read_helm_release(Kubectl& kubectl, const StatefulSet& set);
 // an empty string.
 std::string official_chart_version(const base::Json& release);
 
+// Returns whether the Helm release's values already select `image`.
+bool sets_image(const base::Json& release, const std::string& image);
+
 // Returns the --set values that change the Helm release's image from `former_image` to exactly `image`,
 // such as "nats.container.image.tag=2.14.7". Empty if they cannot be determined reliably.
 std::vector<std::string> values_for_image(const base::Json& release,

@@ -4,7 +4,7 @@
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/lease_check.h"
-#include "base/shell.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "findings/not_checked.h"
@@ -16,8 +16,10 @@
 #include "platform/exit_evidence.h"
 #include "platform/kubernetes/blocked_member.h"
 #include "platform/kubernetes/controller_status.h"
+#include "platform/kubernetes/follow_ups.h"
 #include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/owner.h"
+#include "platform/kubernetes/partition.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
 #include "platform/kubernetes/pod_exit.h"
@@ -122,8 +124,13 @@ std::vector<int> KubernetesExecutor::open_ports(const Pod& pod) {
   return ports;
 }
 
+Result<std::pair<StatefulSet, std::optional<Pod>>> KubernetesExecutor::read_next_template() {
+  auto [stateful_set, found] = TRY(client_.set_and_pod());
+  return std::pair(with_next_template(std::move(stateful_set), pod_, found), found);
+}
+
 Result<Facts> KubernetesExecutor::facts() {
-  const auto [stateful_set, found] = TRY(client_.set_and_pod());
+  const auto [stateful_set, found] = TRY(read_next_template());
   const auto record = TRY(read_record(stateful_set, pod_));
 
   Facts facts;
@@ -248,6 +255,12 @@ Result<void> KubernetesExecutor::begin_change() {
   return client_.begin_run();
 }
 
+// After a failure, manual_follow_ups() warns of the Pods that are not held.
+void KubernetesExecutor::hold_change() {
+  if (const auto held = client_.hold_pods(); !held)
+    base::log::warn("{}: cannot hold the Pod on its version: {}", node_.name, held.error().what);
+}
+
 // Errors are ignored: the StatefulSet's annotations still record what the next run must restore.
 void KubernetesExecutor::end_change() {
   static_cast<void>(client_.end_run());
@@ -282,7 +295,11 @@ Result<void> KubernetesExecutor::wait_until_ready() {
 Result<void> KubernetesExecutor::finish_change() {
   TRY(wait_until_ready());
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
-  if (!found || found->image == stateful_set.image) return client_.finish_run();
+  const bool awaits_later_run = TRY(read_rollout(stateful_set)).image == stateful_set.image &&
+                                !is_activated(stateful_set, pod_);
+  if (!found || found->image == stateful_set.image || awaits_later_run ||
+      is_held(stateful_set, pod_))
+    return client_.finish_run();
   return Error(ErrorCode::refused,
                fmt::format("Pod {} runs {}, but the template of StatefulSet {} specifies {}. Set "
                            "the new image in your deployment tool before you continue.",
@@ -298,49 +315,15 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   const auto pods = rollout ? client_.find_pods(*stateful_set) : rollout.error();
   if (!pods) return {};
 
-  std::vector<std::string> left;
-  const bool has_new_image =
-      stateful_set->image == rollout->image && rollout->image != rollout->former_image;
-  if (has_new_image) {
-    left.push_back(image_update_instructions(*stateful_set,
-                                             rollout->former_image,
-                                             node_.executor,
-                                             read_helm_release(kubectl_, *stateful_set)));
-  }
-
-  std::vector<std::string> outdated;
-  for (const auto& pod : *pods) {
-    if (pod.revision != stateful_set->revision) outdated.push_back(pod.name);
-  }
-  if (rollout->former_strategy.is_null() || stateful_set->strategy != kOnDelete) return left;
-  if (outdated.empty()) {
-    if (!client_.check_unchanged(*stateful_set))
-      left.push_back(
-          fmt::format("The update strategy of StatefulSet {} remains OnDelete until natsctl runs "
-                      "again, so changing the image will not restart any Pods.",
-                      stateful_set->name));
-    return left;
-  }
-  if (!has_new_image) {
-    left.push_back(
-        fmt::format("The update strategy of StatefulSet {} remains OnDelete, because any other "
-                    "strategy would restart {} with image {}.",
-                    stateful_set->name,
-                    base::first_few(outdated, 3),
-                    stateful_set->image));
-    return left;
-  }
-
-  const auto patch =
-      Json::object({{"spec", Json::object({{"updateStrategy", rollout->former_strategy}})}});
-  left.push_back(
-      fmt::format("The update strategy stays OnDelete until natsctl has replaced {}. To let "
-                  "Kubernetes finish the rollout, run: {} patch statefulset {} -p {}",
-                  base::first_few(outdated, 3),
-                  Kubectl::command_prefix(node_.executor),
-                  base::shell_word(stateful_set->name),
-                  base::shell_word(patch.dump())));
-  return left;
+  // Reading the release takes a list of Secrets, so only a run that has changed the spec does.
+  const bool has_changed = !rollout->image.empty() || !rollout->former_strategy.is_null();
+  return describe_follow_ups(
+      {.set = *stateful_set,
+       .rollout = *rollout,
+       .pods = *pods,
+       .helm_release = has_changed ? read_helm_release(kubectl_, *stateful_set) : Json(),
+       .has_drifted = !client_.check_unchanged(*stateful_set)},
+      node_.executor);
 }
 
 Result<std::optional<Removal>> KubernetesExecutor::removal_by_owner() {
@@ -471,8 +454,9 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
 }
 
 Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
-  const auto stateful_set = TRY(wait_for_controller());
+  const auto observed = TRY(wait_for_controller());
   const auto pod = TRY(pod_of_server(spec.server));
+  const auto stateful_set = with_next_template(observed, pod_, pod);
   TRY(delete_pod(pod, spec.signal, spec.stop_timeout));
   if (!pod.terminating) {
     add_event(
@@ -541,7 +525,8 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
     // A server that is running but not ready may be recovering its store.
     const bool is_down_or_crashing = !found->running || (!found->ready && found->restarts > 0);
     // Recreating the Pod also resets the kubelet's restart backoff, which may be long.
-    if (found->exited || (is_down_or_crashing && found->revision != stateful_set.revision))
+    const auto next_revision = with_next_template(stateful_set, pod_, found).revision;
+    if (found->exited || (is_down_or_crashing && found->revision != next_revision))
       TRY(kubectl_.remove(found->object));
   }
   return wait_for_next_pod();
@@ -581,12 +566,22 @@ Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release
   const auto stateful_set = TRY(client_.set(Age::recent));
   const auto record = TRY(read_record(stateful_set, pod_));
   const auto staged = record.releases.find(release.version);
-  if (staged != record.releases.end() && staged->second == with_known_pin(stateful_set, release))
-    return findings::Findings();
-  return findings::Findings{findings::kNotChecked.at(
-      node_.name,
-      fmt::format("Image {} has not been tested on the Pod's Kubernetes node yet.",
-                  release.image))};
+  const auto image = with_known_pin(stateful_set, release);
+  findings::Findings found;
+  if (staged == record.releases.end() || staged->second != image) {
+    found.push_back(findings::kNotChecked.at(
+        node_.name,
+        fmt::format("Image {} has not been tested on the Pod's Kubernetes node yet.",
+                    release.image)));
+  }
+  if (!has_own_on_delete(stateful_set)) return found;
+  if (const auto pod = TRY(client_.pod()); pod && pod->image != image) {
+    found.push_back(
+        kPodNotHeld.at(node_.name,
+                       "While a run is paused, an eviction can change the Pod's version.",
+                       "Avoid node drains until all Pods are updated."));
+  }
+  return found;
 }
 
 Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
@@ -620,7 +615,7 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
 // Repeats the trial even for a staged release, because the rest of the template may have changed.
 // Skips the repeat while the server is down.
 Result<void> KubernetesExecutor::stage_image(plan::Release release) {
-  const auto [stateful_set, found] = TRY(client_.set_and_pod());
+  const auto [stateful_set, found] = TRY(read_next_template());
   const auto record = TRY(read_record(stateful_set, pod_));
   if (release.image.empty()) release.image = stateful_set.image;  // the plan keeps the image
   const auto existing = record.releases.find(release.version);

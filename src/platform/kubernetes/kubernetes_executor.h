@@ -13,6 +13,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 
 // Executor for servers in a StatefulSet, such as the one that the official Helm chart creates. Uses
 // the operator's kubectl (kubectl.h). A release is an image. The container's arguments, the config
@@ -22,8 +23,8 @@
 //             pulled, starts, and reports the expected version. If the template pins its image by
 //             digest, the new image is pinned to the digest seen in the trial
 //   activate  sets the template's image and the OnDelete update strategy in a single patch that
-//             also saves the previous values. This is the only operation that writes the template,
-//             and only if the image differs. The running Pod is not affected
+//             also saves the previous values. Does nothing if the Pod would get that image
+//             anyway. The running Pod is not affected
 //   restart   deletes the Pod, which the StatefulSet then recreates. The preStop hook starts lame
 //             duck mode; without such a hook, natsctl first runs `nats-server --signal`
 //   signal    also deletes the Pod if the signal stops the server. Only the kubelet can kill the
@@ -31,9 +32,10 @@
 //   start     waits for the new Pod. Deletes a Pod whose server fails to start, or that only a
 //             sidecar keeps from terminating (pod_termination.h)
 //
-// All Pods share one template, so they all have the same active release. A Pod that is deleted
-// outside the run, for example by a Kubernetes node drain, comes back with the new release. The
-// original update strategy is restored only when every Pod matches the template, because Kubernetes
+// While a run replaces Pods, they all have the active release of their one template. A Pod that is
+// deleted meanwhile, for example by a Kubernetes node drain, comes back with the new release. When the
+// run stops or waits, a partition holds each Pod on its release until the next activation (partition.h).
+// The original update strategy is restored only when every Pod matches the template, because Kubernetes
 // would otherwise continue the rollout on its own. While a run holds the lease, external changes to
 // the template or the strategy are detected and never overwritten.
 //
@@ -69,6 +71,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<ServerExit> find_exit(const base::ProcessId& id) override;
   base::Result<std::string> find_unready_peers() override;
   base::Result<void> begin_change() override;
+  void hold_change() override;
   void end_change() override;
   std::string find_external_change() override;
   base::Result<void> finish_change() override;
@@ -93,6 +96,8 @@ class KubernetesExecutor final : public Executor {
   RecordStore* history() override { return &history_; }
 
  private:
+  // Returns the StatefulSet as with_next_template() does for this Pod, and the Pod.
+  base::Result<std::pair<StatefulSet, std::optional<Pod>>> read_next_template();
   // Runs nats-server with `arguments` in the existing Pod, which is faster than creating a test
   // Pod. Returns an error if the command fails.
   base::Result<base::CommandResult> run_in_server_pod(const Pod& pod,

@@ -154,6 +154,8 @@ StatefulSet read_stateful_set(const Json& object, const std::string& container) 
   set.image = container_in(object["spec"]["template"]["spec"], container)["image"].text();
   set.revision = object["status"]["updateRevision"].text();
   set.strategy = object["spec"]["updateStrategy"]["type"].text();
+  set.partition =
+      static_cast<int>(object["spec"]["updateStrategy"]["rollingUpdate"]["partition"].integer());
   set.is_observed =
       object["status"]["observedGeneration"].integer() >= meta["generation"].integer();
   return set;

@@ -69,6 +69,7 @@ struct StatefulSet {
   std::string image = {};     // image of the server's container in the template
   std::string revision = {};  // revision of the current template, which new Pods get
   std::string strategy = {};  // type of the update strategy
+  int partition = 0;          // of a RollingUpdate: the number of Pods that it leaves out
   bool is_observed = false;   // Kubernetes has processed the current template
   base::Json object = {};
 

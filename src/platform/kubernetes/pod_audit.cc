@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "platform/audit.h"
 #include "platform/kubernetes/owner.h"
-#include "platform/kubernetes/rollout.h"
+#include "platform/kubernetes/partition.h"
 
 #include <algorithm>
 
@@ -163,8 +163,7 @@ void check_probes(AuditReport& report, const Json& container, const PodAuditCont
 
 // Reports a change made outside natsctl that has not reached every Pod.
 void check_rollout(AuditReport& report, const StatefulSet& set, const std::vector<Pod>& pods) {
-  if (const auto rollout = read_rollout(set);
-      rollout && !rollout->former_strategy.is_null() && set.strategy == kOnDelete) {
+  if (set.strategy == kOnDelete && !has_own_on_delete(set)) {
     report.add(
         kInterruptedRun,
         fmt::format("An interrupted run left StatefulSet {} with the update strategy OnDelete.",
@@ -175,7 +174,7 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
 
   std::vector<std::string> outdated;
   for (const auto& pod : pods) {
-    if (pod.revision != set.revision) outdated.push_back(pod.name);
+    if (pod.revision != set.revision && !is_held(set, pod.name)) outdated.push_back(pod.name);
   }
   if (outdated.empty()) return;
   const auto what = fmt::format("StatefulSet {} has Pods from an earlier template: {}.",

@@ -73,7 +73,7 @@ Json to_annotation(const Rollout& rollout) {
 std::string fingerprint_of(const StatefulSet& set,
                            const std::string& container,
                            const std::string& image,
-                           const std::string& strategy) {
+                           const Json& strategy) {
   const auto& pods = set.object["spec"]["template"];
   auto containers = Json::array();
   for (auto one : pods["spec"]["containers"].items()) {
@@ -82,7 +82,9 @@ std::string fingerprint_of(const StatefulSet& set,
   }
   auto spec = pods["spec"];
   spec.set("containers", std::move(containers));
-  return base::sha256(strategy + pods["metadata"].dump() + spec.dump())
+  const auto partition = strategy["rollingUpdate"]["partition"].integer();
+  return base::sha256(strategy["type"].text() + (partition > 0 ? std::to_string(partition) : "") +
+                      pods["metadata"].dump() + spec.dump())
       .substr(0, kFingerprintLength);
 }
 

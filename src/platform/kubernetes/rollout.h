@@ -12,8 +12,8 @@ namespace platform {
 
 constexpr const char* kRolloutAnnotation = "natsctl/rollout";
 
-// The contents of the natsctl/rollout annotation, which exists from the start of a run until it
-// completes successfully.
+// The contents of the natsctl/rollout annotation, which exists from the start of a run until a
+// run has brought all Pods to the template.
 struct Rollout {
   base::Json former_strategy = {};  // the original update strategy; null if unchanged
   std::string former_image = {};    // the original image; empty if unchanged
@@ -32,12 +32,13 @@ base::Result<Rollout> read_rollout(const StatefulSet& set);
 // annotation.
 base::Json to_annotation(const Rollout& rollout);
 
-// Returns a hash of the Pod template and the update strategy type, used to detect external changes.
-// The hash is computed as if the server's image were `image` and the strategy type were `strategy`.
+// Returns a hash of the Pod template and the type and partition of the update strategy, used to detect
+// external changes. The hash is computed as if the server's image were `image` and spec.updateStrategy
+// were `strategy`.
 std::string fingerprint_of(const StatefulSet& set,
                            const std::string& container,
                            const std::string& image,
-                           const std::string& strategy);
+                           const base::Json& strategy);
 
 // Returns the field manager that last modified the StatefulSet's Pod template, such as
 // "argocd-controller", or an empty string if unknown.

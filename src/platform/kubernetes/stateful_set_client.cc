@@ -5,6 +5,7 @@
 #include "base/lease_check.h"
 #include "base/wait.h"
 #include "base/workers.h"
+#include "platform/kubernetes/partition.h"
 #include "platform/kubernetes/permissions.h"
 
 #include <algorithm>
@@ -25,6 +26,8 @@ using base::Result;
 // Patches can conflict with concurrent updates, such as status updates.
 constexpr int kMaxPatchAttempts = 20;
 constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
+// Short, because a stopping run waits for it.
+constexpr base::nanoseconds kStatusTimeout = std::chrono::seconds(10);
 
 // Repeats `attempt` while it fails because of a concurrent change.
 Result<void> retry_conflicts(const std::function<Result<void>()>& attempt) {
@@ -50,6 +53,10 @@ Json if_unchanged(const StatefulSet& set, const std::string& key, const Json& va
 
 Json annotations_with(const Rollout& rollout) {
   return Json::object({{kRolloutAnnotation, to_annotation(rollout)}});
+}
+
+Json on_delete() {
+  return Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});
 }
 
 StoredRecord stored_record(const StatefulSet& set, const char* annotation) {
@@ -236,19 +243,65 @@ Result<void> StatefulSetClient::remove_record() {
 }
 
 Result<void> StatefulSetClient::begin_run() {
-  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+  const auto begin = [&](const StatefulSet& stateful_set) -> Result<Change> {
     const auto before = TRY(read_rollout(stateful_set));
     auto rollout = before;
     // Forget the changes of an earlier run that the owner has since overwritten.
     if (stateful_set.image != rollout.image) rollout.former_image = rollout.image = "";
-    if (stateful_set.strategy != kOnDelete) rollout.former_strategy = {};
+    if (stateful_set.strategy != kOnDelete && count_held_pods(stateful_set) == 0)
+      rollout.former_strategy = {};
     rollout.is_finished = false;
-    rollout.fingerprint = fingerprint_of(
-        stateful_set, node_.executor.container, stateful_set.image, stateful_set.strategy);
+    rollout.fingerprint = fingerprint(stateful_set);
     if (rollout == before) return Change();
     return Change{.annotations = annotations_with(rollout),
                   .reason = "RunStarted",
                   .message = "A run has started or resumed"};
+  };
+  TRY(change_set(begin));
+  const auto stateful_set = TRY(set(Age::recent));
+  const auto& pod = node_.executor.pod;
+  if (!is_held(stateful_set, pod) || !is_activated(stateful_set, pod)) return {};
+  return update_template_image(stateful_set.image);
+}
+
+Result<void> StatefulSetClient::hold_pods() {
+  if (const auto now = TRY(set()); now.strategy != kOnDelete || has_own_on_delete(now)) return {};
+  const auto before = TRY(wait_for_status());
+  if (before.image != TRY(read_rollout(before)).image) return {};  // its owner has set the image
+  const auto ahead = find_image_ahead(before, TRY(find_pods(before)));
+  if (ahead.empty()) return set_partition();
+
+  // Only Kubernetes can tell whether the image leads to the revision of the upgraded Pods.
+  TRY(update_template_image(ahead));
+  auto held = wait_for_status() ? set_partition() : Result<void>();
+  if (TRY(set()).strategy == kOnDelete) TRY(update_template_image(before.image));
+  return held;
+}
+
+Result<StatefulSet> StatefulSetClient::wait_for_status() {
+  StatefulSet stateful_set;
+  const auto is_observed = [&]() -> Result<bool> {
+    stateful_set = TRY(set());
+    return stateful_set.is_observed;
+  };
+  TRY(base::wait_until({.timeout = kStatusTimeout, .interval = kPatchRetryInterval}, is_observed));
+  return stateful_set;
+}
+
+Result<void> StatefulSetClient::set_partition() {
+  return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
+    if (stateful_set.strategy != kOnDelete) return Change();
+    const int partition = find_partition(stateful_set, TRY(find_pods(stateful_set))).value_or(0);
+    if (partition == 0) return Change();
+    const auto rollout = TRY(read_rollout(stateful_set));
+    auto change = change_of_spec(stateful_set,
+                                 rollout,
+                                 stateful_set.image,
+                                 strategy_that_holds(rollout.former_strategy, partition));
+    change.reason = "PodsHeld";
+    change.message = fmt::format("The Pods up to {} keep their image until natsctl updates them",
+                                 stateful_set.pod_name(partition - 1));
+    return change;
   });
 }
 
@@ -268,7 +321,9 @@ Result<void> StatefulSetClient::end_run() {
     const auto before = TRY(read_rollout(stateful_set));
     auto rollout = before;
     rollout.fingerprint.clear();
-    if (std::exchange(rollout.is_finished, false) || rollout.image == rollout.former_image)
+    const bool is_complete =
+        std::exchange(rollout.is_finished, false) && rollout.former_strategy.is_null();
+    if (is_complete || rollout.image == rollout.former_image)
       rollout.former_image = rollout.image = "";
     if (rollout == before) return Change();
     return Change{.annotations = annotations_with(rollout),
@@ -281,10 +336,14 @@ Result<void> StatefulSetClient::end_run() {
   return restore_owners({});  // in case an earlier run crashed between its two patches
 }
 
+std::string StatefulSetClient::fingerprint(const StatefulSet& set) const {
+  return fingerprint_of(
+      set, node_.executor.container, set.image, set.object["spec"]["updateStrategy"]);
+}
+
 Result<void> StatefulSetClient::check_unchanged(const StatefulSet& set) const {
-  const auto fingerprint = fingerprint_of(set, node_.executor.container, set.image, set.strategy);
   const auto expected = TRY(read_rollout(set)).fingerprint;
-  if (expected.empty() || expected == fingerprint) return {};
+  if (expected.empty() || expected == fingerprint(set)) return {};
   const auto writer = last_writer_of_template(set);
   return Error(
       ErrorCode::refused,
@@ -297,31 +356,43 @@ Result<void> StatefulSetClient::check_unchanged(const StatefulSet& set) const {
                   set.strategy));
 }
 
+// An external change keeps its mismatch with the fingerprint, so that the run still notices it.
+StatefulSetClient::Change StatefulSetClient::change_of_spec(const StatefulSet& set,
+                                                            Rollout rollout,
+                                                            const std::string& image,
+                                                            const Json& strategy) const {
+  const auto& name = node_.executor.container;
+  if (rollout.fingerprint == fingerprint(set))
+    rollout.fingerprint = fingerprint_of(set, name, image, strategy);
+  auto spec = Json::object({{"updateStrategy", strategy}});
+  if (image != set.image) {
+    const auto container = Json::object({{"name", name}, {"image", image}});
+    const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
+    spec.set("template", Json::object({{"spec", pods}}));
+  }
+  return {.annotations = annotations_with(rollout), .spec = spec};
+}
+
 // Changes the image and the update strategy in one patch, so that no strategy other than OnDelete
 // can recreate Pods with the new image automatically.
 Result<void> StatefulSetClient::update_template_image(const std::string& image) {
-  const auto& name = node_.executor.container;
   return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
-    if (stateful_set.image == image) return Change();
+    if (stateful_set.image == image && !is_held(stateful_set, node_.executor.pod)) return Change();
     TRY(check_unchanged(stateful_set));
 
     auto rollout = TRY(read_rollout(stateful_set));
-    if (stateful_set.strategy != kOnDelete)
+    if (stateful_set.strategy != kOnDelete && count_held_pods(stateful_set) == 0)
       rollout.former_strategy = stateful_set.object["spec"]["updateStrategy"];
     if (rollout.former_image.empty()) rollout.former_image = stateful_set.image;
     rollout.image = image;
-    if (!rollout.fingerprint.empty())
-      rollout.fingerprint = fingerprint_of(stateful_set, name, image, kOnDelete);
 
-    const auto container = Json::object({{"name", name}, {"image", image}});
-    const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
-    const auto strategy = Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});
-    return Change{
-        .annotations = annotations_with(rollout),
-        .spec = Json::object(
-            {{"updateStrategy", strategy}, {"template", Json::object({{"spec", pods}})}}),
-        .reason = "ImageChanged",
-        .message = fmt::format("New Pods will run {} instead of {}", image, stateful_set.image)};
+    auto change = change_of_spec(stateful_set, rollout, image, on_delete());
+    change.reason = "ImageChanged";
+    change.message =
+        stateful_set.image == image
+            ? "All new Pods will run " + image
+            : fmt::format("New Pods will run {} instead of {}", image, stateful_set.image);
+    return change;
   });
 }
 
@@ -338,13 +409,12 @@ Result<void> StatefulSetClient::restore_update_strategy() {
     auto rollout = TRY(read_rollout(stateful_set));
     if (rollout.former_strategy.is_null() || !TRY(is_rolled_out(stateful_set))) return Change();
     const auto former = std::exchange(rollout.former_strategy, {});
-    if (stateful_set.strategy != kOnDelete) return Change{.annotations = annotations_with(rollout)};
+    if (stateful_set.strategy != kOnDelete && count_held_pods(stateful_set) == 0)
+      return Change{.annotations = annotations_with(rollout)};
     // An empty fingerprint means that another Pod's client has ended the run and kept OnDelete.
     if (rollout.fingerprint.empty() || !check_unchanged(stateful_set)) return Change();
-    rollout.fingerprint = fingerprint_of(
-        stateful_set, node_.executor.container, stateful_set.image, former["type"].text());
-    return Change{.annotations = annotations_with(rollout),
-                  .spec = Json::object({{"updateStrategy", former}})};
+    return change_of_spec(
+        stateful_set, rollout, stateful_set.image, strategy_that_restores(former));
   });
 }
 

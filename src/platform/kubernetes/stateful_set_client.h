@@ -57,13 +57,17 @@ class StatefulSetClient final : public RecordStore {
   base::Result<void> remove_record();
 
   // Records the current Pod template and update strategy so that external changes can be detected.
-  // Until end_run() is called, every StatefulSetClient refuses to overwrite such changes.
+  // Until end_run() is called, every StatefulSetClient refuses to overwrite such changes. Lifts the
+  // hold if it keeps this Pod from the image that an interrupted run has selected for it.
   base::Result<void> begin_run();
+  // Replaces natsctl's OnDelete with a partition that holds every Pod on its version, if there is one
+  // (partition.h). update_template_image() lifts the hold.
+  base::Result<void> hold_pods();
   // Restores the original update strategy, and verifies that nobody else has changed the strategy
   // or the template. Called after the last step of a run.
   base::Result<void> finish_run();
-  // Restores the StatefulSet's update strategy and, if the run finished, deletes the record of the
-  // original image. Called whenever a run stops or pauses. If someone else changed the StatefulSet
+  // Restores the StatefulSet's update strategy and, if the rollout is complete, deletes the record of
+  // the original image. Called whenever a run stops or pauses. If someone else changed the StatefulSet
   // during the run, the strategy remains OnDelete until the next run ends, so that the operator can
   // set the new image in their deployment tool without triggering a rolling update.
   base::Result<void> end_run();
@@ -72,7 +76,7 @@ class StatefulSetClient final : public RecordStore {
   base::Result<void> check_unchanged(const StatefulSet& set) const;
 
   // Sets the image in the StatefulSet's Pod template, switches the update strategy to OnDelete, and
-  // saves the previous values. Does nothing if the template already uses `image`.
+  // saves the previous values. Does nothing if the template already gives this Pod `image`.
   base::Result<void> update_template_image(const std::string& image);
   // Recreates this node's Pod after a scale-down by adding one replica to the StatefulSet. Fails if
   // more than one replica would be needed.
@@ -93,6 +97,15 @@ class StatefulSetClient final : public RecordStore {
   // The same, but the patch applies only to a StatefulSet that holds the run's lease.
   base::Result<void> change_set(const ChangeOfSet& change);
   base::Result<void> restore_owners(const StatefulSet& before);
+  // Returns the change that sets the template's image and the update strategy, and records both.
+  Change change_of_spec(const StatefulSet& set,
+                        Rollout rollout,
+                        const std::string& image,
+                        const base::Json& strategy) const;
+  std::string fingerprint(const StatefulSet& set) const;
+  // Returns the StatefulSet once its status describes its template, or else after a few seconds.
+  base::Result<StatefulSet> wait_for_status();
+  base::Result<void> set_partition();
   base::Result<bool> is_rolled_out(const StatefulSet& set);
   // Restores the original update strategy, unless doing so would make Kubernetes replace Pods.
   base::Result<void> restore_update_strategy();

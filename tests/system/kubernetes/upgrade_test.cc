@@ -257,6 +257,37 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(other.exit_code == 0, other.text);
   }
 
+  TEST_CASE("a StatefulSet is upgraded in stages, and neither evictions nor Helm change a Pod") {
+    const Cluster cluster;
+    const auto upgrade_only = [&](const std::string& pods) {
+      auto command = cluster.upgrade_command();
+      command.insert(command.end(), {"--only", pods});
+      return cluster.natsctl(command);
+    };
+    const auto refused = upgrade_only("nats-0");
+    CHECK(refused.exit_code == run::kRefused);
+    CHECK_MESSAGE(refused.has("Begin with --only nats-2"), refused.text);
+
+    const auto first = upgrade_only("nats-2");
+    REQUIRE_MESSAGE(first.exit_code == 0, first.text);
+    CHECK_MESSAGE(first.has("keeps nats-0, nats-1 on the earlier image"), first.text);
+    const auto helm = cluster.helm_upgrade_to(new_server());
+    REQUIRE_MESSAGE(helm.exit_code == 0, helm.text);
+    for (const auto* pod : {"nats-1", "nats-2"}) {
+      cluster.lab.kubectl({"delete", "pod", pod});
+      cluster.wait_until_ready();
+    }
+    CHECK(cluster.replaced_pods() == 2);
+    CHECK(cluster.images() ==
+          Words{image_of(old_server()), image_of(old_server()), image_of(new_server())});
+
+    const auto uid = cluster.uids().at("nats-2");
+    const auto rest = cluster.natsctl(cluster.upgrade_command());
+    CHECK_MESSAGE(rest.exit_code == 0, rest.text);
+    CHECK(cluster.uids().at("nats-2") == uid);
+    cluster.check_all_run(new_server());
+  }
+
   TEST_CASE("a run pauses when the owner reverts the template, and can be resumed") {
     const Cluster cluster;
     cluster.write_plan();

@@ -2,12 +2,14 @@
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "base/wait.h"
 #include "checks/config_checks.h"
 #include "checks/test_config.h"
 #include "net/reachability.h"
 #include "platform/discovery.h"
 #include "platform/kubernetes/kubectl.h"
+#include "platform/kubernetes/pod.h"
 #include "platform/platform.h"
 #include "tests/project_paths.h"
 #include "tests/support/eventually.h"
@@ -222,6 +224,69 @@ std::string template_image(const Json& set) {
   return set["spec"]["template"]["spec"]["containers"].items().front()["image"].text();
 }
 
+// Three Pods on the old release. Their servers listen on random ports, and have no clients.
+struct ThreePods : Pods {
+  std::vector<std::unique_ptr<platform::Executor>> members;
+  std::string follow_ups;  // of the last stop
+
+  ThreePods() {
+    change_container(R"("args":["-a","127.0.0.1","-p","-1"])");
+    scale(3);
+    start_run();
+  }
+
+  void start_run() {
+    members.clear();
+    for (const auto* name : {"nats-0", "nats-1", "nats-2"}) {
+      auto member = node;
+      member.name = member.executor.pod = name;
+      members.push_back(platform::make_executor(member));
+      REQUIRE(members.back()->begin_change());
+    }
+  }
+
+  void stop_run() {
+    for (const auto& member : members)
+      member->hold_change();
+    follow_ups = base::join(members.back()->manual_follow_ups(), "\n");
+    for (const auto& member : members)
+      member->end_change();
+  }
+
+  void activate(std::size_t ordinal, const support::Release& release) {
+    auto& member = *members.at(ordinal);
+    REQUIRE(member.adopt(old_server().version));
+    REQUIRE(member.stage(to_stage(release)));
+    REQUIRE(member.activate(release.version));
+  }
+
+  // Returns the image with which the Pod returns.
+  std::string evict(std::size_t ordinal) const {
+    const auto name = "nats-" + std::to_string(ordinal);
+    const auto before = get("pod", name);
+    REQUIRE(api().remove(before, std::chrono::seconds(1)));
+    support::eventually("the Pod is recreated", [&] {
+      const auto now = api().get("pod", name);
+      return now && (*now)["metadata"]["uid"] != before["metadata"]["uid"];
+    });
+    return platform::read_pod(get("pod", name), "nats").image;
+  }
+
+  void update(std::size_t ordinal, const support::Release& release = new_server()) {
+    activate(ordinal, release);
+    REQUIRE(evict(ordinal) == image_of(release));
+  }
+
+  // Checks that the first `count` Pods return with the old release, and the others with the new one.
+  void check_old_pods(std::size_t count) const {
+    for (std::size_t ordinal = 0; ordinal < members.size(); ++ordinal) {
+      const auto image = image_of(ordinal < count ? old_server() : new_server());
+      CHECK(members[ordinal]->facts()->next_image == image);
+      CHECK(evict(ordinal) == image);
+    }
+  }
+};
+
 // A running Pod with a sidecar that ignores SIGTERM.
 struct PodsWithSidecar : Pods {
   explicit PodsWithSidecar(int grace_seconds, const std::string& ports = "[]") {
@@ -295,6 +360,98 @@ TEST_SUITE("platform: kubernetes executor") {
     host.executor->end_change();
     CHECK(strategy(host.set()).text() == "RollingUpdate");
     CHECK(host.facts().running->release == new_server().version);
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "each Pod keeps its release between the stages of an upgrade") {
+    const auto original = set()["spec"]["updateStrategy"];
+    for (const std::size_t ordinal : {2U, 1U}) {
+      update(ordinal);
+      for (const auto& member : members)
+        REQUIRE(member->finish_change());
+      stop_run();
+      CHECK(follow_ups.contains("keeps nats-0"));
+      CHECK(follow_ups.contains("would revert to " + image_of(old_server())));
+      check_old_pods(ordinal);
+      start_run();
+      check_old_pods(ordinal);  // a run that activates nothing lifts no hold
+    }
+    update(0);
+    REQUIRE(members[0]->finish_change());
+    stop_run();
+    CHECK(set()["spec"]["updateStrategy"] == original);
+    CHECK_FALSE(set()["metadata"]["annotations"].find("natsctl/rollout"));
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "a run that waits holds the Pods, and notices a changed partition") {
+    update(2);
+    members[0]->hold_change();
+    CHECK(members[0]->find_external_change().empty());
+    check_old_pods(2);
+    change(R"({"updateStrategy":{"rollingUpdate":{"partition":1}}})");
+    CHECK_FALSE(members[0]->find_external_change().empty());
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "a reverted Pod does not expose the upgraded one to a downgrade") {
+    update(2);
+    update(1);
+    update(1, old_server());
+    stop_run();
+    check_old_pods(2);
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "a rollback of held Pods restores the StatefulSet") {
+    const auto original = set()["spec"];
+    update(2);
+    stop_run();
+    start_run();
+    update(2, old_server());
+    stop_run();
+    CHECK(set()["spec"] == original);
+    CHECK(follow_ups.empty());
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "an activated Pod is held, and gets its release after a resume") {
+    update(2);
+    activate(1, new_server());
+    stop_run();
+    CHECK(members[1]->facts()->active_release == old_server().version);
+    start_run();
+    CHECK(evict(1) == image_of(new_server()));
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "the strategy is restored once the owner has reverted held Pods") {
+    const auto original = set()["spec"];
+    update(2);
+    stop_run();
+    set_image(image_of(old_server()));
+    evict(2);  // as the rolling update would
+    start_run();
+    stop_run();
+    CHECK(set()["spec"] == original);
+  }
+
+  TEST_CASE_FIXTURE(ThreePods, "Pods that no partition can hold are named with the cause") {
+    const auto is_announced = [&] {
+      const auto found = members[0]->audit_release(to_stage(new_server()));
+      return !findings::with_id(*found, "pod-not-held").empty();
+    };
+    SUBCASE("a lower Pod was upgraded first") {
+      update(1);
+      CHECK_FALSE(is_announced());
+      stop_run();
+      CHECK(follow_ups.contains("nats-2"));
+      CHECK(follow_ups.contains("only the lowest-numbered"));
+    }
+    SUBCASE("the owner has set OnDelete") {
+      change(R"({"updateStrategy":{"type":"OnDelete"}})");
+      start_run();
+      CHECK(is_announced());
+      update(2);
+      stop_run();
+      CHECK(follow_ups.contains("you have set the update strategy"));
+    }
+    CHECK(follow_ups.contains("After an eviction"));
+    CHECK(strategy(set()).text() == "OnDelete");
   }
 
   TEST_CASE("an activation is undone without a restart") {

@@ -308,6 +308,18 @@ TEST_SUITE("playbook: order of nodes") {
           Names{"A", "B", "D"});
   }
 
+  TEST_CASE("healthy Pods change their version from the highest ordinal down") {
+    Cluster cluster({{"nats-0", 1}, {"nats-1", 2}, {"nats-2", 3}});
+    for (auto& node : cluster.plan.nodes)
+      node.executor.pod = node.name;
+    const Names words = {"unhealthy-first", "fewest-clients-first"};
+    CHECK(cluster.order(words) == Names{"nats-2", "nats-1", "nats-0"});
+    CHECK(playbook::order_nodes(cluster.plan, words, cluster.view, playbook::ReleaseChange::none)
+              .nodes == Names{"nats-0", "nats-1", "nats-2"});
+    cluster.view.nodes["nats-0"].healthy = false;
+    CHECK(cluster.order(words) == Names{"nats-0", "nats-2", "nats-1"});
+  }
+
   TEST_CASE("criteria after plan-order have no effect") {
     CHECK(Cluster({{"A", 3}, {"B", 2}}).order({"plan-order", "fewest-clients-first"}) ==
           Names{"A", "B"});

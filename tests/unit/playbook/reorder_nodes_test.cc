@@ -54,6 +54,12 @@ TEST_SUITE("playbook: reordering nodes") {
     CHECK_FALSE(playbook::reorder_remaining(upgrade(), {}, led_by("none")));
   }
 
+  TEST_CASE("Pods that change their version keep their order") {
+    auto view = led_by("A");
+    view.nodes["A"].has_template = true;
+    CHECK_FALSE(playbook::reorder_remaining(upgrade(), {}, view));
+  }
+
   TEST_CASE("the meta leader of a hub stays before the servers of its leaf cluster") {
     const auto steps = upgrade({"cluster-by-cluster", "meta-leader-last"});
     auto view = led_by("A");

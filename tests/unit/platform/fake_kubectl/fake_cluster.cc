@@ -174,6 +174,16 @@ void FakeCluster::work_on(const Json& seen) {
   const auto revision = base::sha256(seen["spec"]["template"].dump()).substr(0, 10);
   auto set = with(seen, {"status", "updateRevision"}, revision);
   set = with(set, {"status", "observedGeneration"}, seen["metadata"]["generation"]);
+  set = with(set, {"status", "templates", revision}, seen["spec"]["template"]);
+  const auto is_updated = [&](const Json& pod) {
+    const auto* own = pod["metadata"]["labels"].find("controller-revision-hash");
+    return own == nullptr || own->text() == revision;
+  };
+  const auto& strategy = seen["spec"]["updateStrategy"];
+  if (seen["status"]["currentRevision"].is_null() ||
+      (strategy["type"].text() == "RollingUpdate" && std::ranges::all_of(all("pods"), is_updated) &&
+       strategy["rollingUpdate"]["partition"].integer() == 0))
+    set = with(set, {"status", "currentRevision"}, revision);
   if (!(set == seen)) set = write("statefulsets", set);
   const auto name = set["metadata"]["name"].text();
   for (int ordinal = 0;; ++ordinal) {
@@ -185,14 +195,18 @@ void FakeCluster::work_on(const Json& seen) {
     if (!expected && !pod->find("endsBy")) end_pod(*pod, {});
     if (!expected || pod) continue;
     auto made = Json::object({{"apiVersion", "v1"}, {"kind", "Pod"}});
-    auto meta = set["spec"]["template"]["metadata"];
+    const auto own_revision = ordinal < strategy["rollingUpdate"]["partition"].integer()
+                                  ? set["status"]["currentRevision"].text()
+                                  : revision;
+    const auto& pod_template = set["status"]["templates"][own_revision];
+    auto meta = pod_template["metadata"];
     meta.set("name", own);
-    meta = with(meta, {"labels", "controller-revision-hash"}, revision);
+    meta = with(meta, {"labels", "controller-revision-hash"}, own_revision);
     const auto owner =
         Json::object({{"kind", "StatefulSet"}, {"name", name}, {"controller", true}});
     meta.set("ownerReferences", Json(Json::Array{owner}));
     made.set("metadata", meta);
-    made.set("spec", with(set["spec"]["template"]["spec"], {"nodeName"}, "machine-1"));
+    made.set("spec", with(pod_template["spec"], {"nodeName"}, "machine-1"));
     write("pods", made);
   }
 }
