@@ -55,7 +55,7 @@ Json review_eviction(const std::string& name,
   const bool is_prepared =
       status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);
   if (record_request_and_check_timeout(*pod, admission) || is_prepared) {
-    const auto hold = fetch_eviction_hold(workload.set, *pod);
+    const auto hold = fetch_eviction_hold(workload, *pod);
     return hold.empty() ? admitted() : denied(kTooManyRequests, hold);
   }
   return denied(kTooManyRequests,

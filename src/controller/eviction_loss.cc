@@ -6,6 +6,7 @@
 #include "controller/decision.h"
 #include "controller/pod_monitoring.h"
 #include "findings/acceptances.h"
+#include "plan/image_reference.h"
 #include "platform/kubernetes/controller_status.h"
 
 #include <algorithm>
@@ -17,6 +18,16 @@ namespace controller {
 namespace {
 
 using base::Json;
+
+const findings::Kind kEvictionChangesVersion(
+    {.id = "eviction-changes-version",
+     .severity = findings::Severity::risk,
+     .why = "The Pod would return with a version that has not passed natsctl's checks.",
+     .explanation =
+         "The Pod template has a new image, but its rollout was refused, has failed, or has not "
+         "reached this Pod. The controller blocks the eviction until the Pod is updated, or you "
+         "revert the image.\n\nAccept this risk if node drains must never wait beyond the eviction "
+         "timeout. Only the controller reports it."});
 
 // About 20,000 streams.
 constexpr std::size_t kMaxStreamListBytes = 16 * 1024 * 1024;
@@ -38,9 +49,7 @@ const findings::Kind* risk_of_loss(const Json& stream, bool is_store_kept) {
   return is_store_kept ? nullptr : &cluster::kStoreNotPersistent;
 }
 
-}  // namespace
-
-std::string fetch_eviction_hold(const platform::StatefulSet& set, const platform::Pod& pod) {
+std::string fetch_loss_hold(const platform::StatefulSet& set, const platform::Pod& pod) {
   const auto totals = fetch_endpoint(pod, "/jsz");
   if (!totals) return {};
   const bool is_store_kept =
@@ -82,6 +91,30 @@ std::string fetch_eviction_hold(const platform::StatefulSet& set, const platform
                      base::first_few(streams, 3),
                      how_to_accept(risks),
                      pod.name);
+}
+
+}  // namespace
+
+// Ignores the repository, and a digest that only one image has: an admission webhook may change both.
+bool would_change_version(const Workload& workload, const platform::Pod& pod) {
+  const auto& set = workload.set;
+  const auto own = plan::split_image(pod.image);
+  const auto next = plan::split_image(set.image);
+  const bool has_digests = !own.digest.empty() && !next.digest.empty();
+  return pod.revision != set.revision &&
+         (has_digests ? own.digest != next.digest : own.tag != next.tag) &&
+         !findings::Acceptances{platform::accepted_risks(set)}.covers(kEvictionChangesVersion.id);
+}
+
+std::string fetch_eviction_hold(const Workload& workload, const platform::Pod& pod) {
+  if (workload.status.prepared == pod.uid || !would_change_version(workload, pod))
+    return fetch_loss_hold(workload.set, pod);
+  return fmt::format(
+      "Let the rollout of {} continue, revert it or, to evict {} anyway, {}. The Pod would return "
+      "with that image, unchecked.",
+      workload.set.image,
+      pod.name,
+      how_to_accept({kEvictionChangesVersion.id}));
 }
 
 }  // namespace controller

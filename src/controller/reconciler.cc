@@ -77,13 +77,21 @@ std::string cause_of(const RunOutput& output) {
 // Returns the verdict of a run that is not simply repeated. The remedy comes first.
 History::Stop describe_stop(const RunOutput& output, const Workload& workload, bool is_reload) {
   const auto cause = cause_of(output);
+  const bool blocks_evictions = std::ranges::any_of(workload.pods, [&](const auto& pod) {
+    return pod.running && would_change_version(workload, pod);
+  });
+  const std::string blocked = blocks_evictions
+                                  ? " Until then, evictions of outdated Pods are blocked, but "
+                                    "`kubectl delete pod` would start them with the new image."
+                                  : "";
   if (!has_refused(output, workload)) {
     auto risks = output.risks;
     risks.push_back("unfinished-run:" + output.run);
     return {State::failed,
-            fmt::format("Revert the change or, to continue anyway, {}. Cause: {}",
+            fmt::format("Revert the change or, to continue anyway, {}. Cause: {}{}",
                         how_to_accept(risks),
-                        cause)};
+                        cause,
+                        blocked)};
   }
   const auto remedy = output.risks.empty() ? "Fix the problem, or revert the change"
                                            : "Revert the change, or " + how_to_accept(output.risks);
@@ -91,11 +99,13 @@ History::Stop describe_stop(const RunOutput& output, const Workload& workload, b
   if (is_reload && workload.has_reloader() && !output.risks.empty())
     return {State::failed,
             fmt::format("{}. The reloader applies it anyway. Cause: {}", remedy, cause)};
-  return {
-      State::refused,
-      fmt::format("{}. Cause: {} Until then, an evicted Pod would restart with the refused change.",
-                  remedy,
-                  cause)};
+  return {State::refused,
+          fmt::format("{}. Cause: {}{}",
+                      remedy,
+                      cause,
+                      blocks_evictions
+                          ? blocked
+                          : " Until then, an evicted Pod would restart with the refused change.")};
 }
 
 }  // namespace
@@ -211,7 +221,7 @@ void Reconciler::review_evictions(const Workload& workload) {
       evictions_.cancel(pod.uid, now);
     } else if (now - eviction->first >= evictions_.limit() && workload.status.prepared != pod.uid &&
                std::exchange(timed_out_[pod.name], eviction->first) != eviction->first) {
-      if (const auto hold = fetch_eviction_hold(workload.set, pod); !hold.empty()) {
+      if (const auto hold = fetch_eviction_hold(workload, pod); !hold.empty()) {
         announce(workload, "EvictionBlocked", hold, true);
         continue;
       }
@@ -234,6 +244,7 @@ const platform::Pod* Reconciler::next_eviction(const Workload& workload) const {
   for (const auto& pod : workload.pods) {
     const auto eviction = evictions_.pending(pod.uid, now);
     if (!eviction || pod.terminating) continue;
+    if (has_rollout_stopped(workload) && would_change_version(workload, pod)) continue;
     // Deprioritize requests that are no longer being retried: the client is slow or gone.
     const bool is_abandoned = now - eviction->last > std::chrono::minutes(2);
     queue.emplace(std::tuple(!eviction->is_drain, is_abandoned, eviction->first), &pod);
@@ -436,11 +447,12 @@ void Reconciler::reconcile(Workload& workload) {
 void Reconciler::start_when_due(Workload& workload, Job job, bool is_urgent) {
   auto& tracking = tracking_[workload.set.name];
   const auto& attempts = tracking.attempts;
+  const auto evicted = std::ranges::find(workload.pods, job.evicted, &platform::Pod::name);
   const bool is_due = base::current_clock().now() >= attempts.due;
   // If the eviction will happen anyway, draining despite the risks is better than not draining.
   const bool takes_risks = is_urgent && !job.evicted.empty() && !attempts.risks.empty() &&
                            (is_due || attempts.count < kMaxUrgentAttempts) &&
-                           fetch_eviction_hold(workload.set, *next_eviction(workload)).empty();
+                           fetch_eviction_hold(workload, *evicted).empty();
   if (!is_due && !takes_risks) return;
   if (!publish(workload)) return;  // the run reads the outdated containers there
   if (takes_risks) {
@@ -455,9 +467,7 @@ void Reconciler::start_when_due(Workload& workload, Job job, bool is_urgent) {
 
   if (job.is_reload && attempts.needs_restart) job.accept.push_back(actions::kRestartRequired.id);
   tracking.health.reset();
-  if (const auto started =
-          start(workload, job, job.evicted.empty() ? "" : next_eviction(workload)->uid);
-      !started)
+  if (const auto started = start(workload, job, job.evicted.empty() ? "" : evicted->uid); !started)
     log_line(workload.set.name, started.error().what);
 }
 

@@ -2,6 +2,7 @@
 #include "controller/reconciler.h"
 
 #include "base/user_name.h"
+#include "controller/admission.h"
 #include "controller/leader_election.h"
 #include "platform/kubernetes/kubernetes_executor.h"
 #include "tests/scenario/simulation/controller.h"
@@ -803,6 +804,45 @@ TEST_SUITE("reconciler") {
     }
     CHECK(simulation.world.clock.now() - start >= 5min);
     CHECK(simulation.world.clock.now() - start < 6min);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: no timeout lets an eviction change a Pod's version") {
+    change_template();
+    auto reason = run::Reason::findings;
+    SUBCASE("a refused rollout") {}
+    SUBCASE("a failed rollout") {
+      leave_record("nats-2/restart-node");
+      reason = run::Reason::step_failed;
+    }
+    const auto is_admitted = [&] {
+      const auto workloads = *reconciler.step();
+      const auto review = *Json::parse(
+          R"({"request":{"subResource":"eviction","name":"nats-1","namespace":"default"}})");
+      const controller::Admission admission{
+          .workloads = workloads,
+          .evictions = evictions,
+          .now = base::wall_now(),
+          .count_streams = {},
+          .is_on_draining_node = [](const auto&) { return false; },
+          .find_replicas = [](const auto&) { return std::vector<platform::Pod>(); }};
+      return controller::answer_review(review, admission)["response"]["allowed"].boolean();
+    };
+    const auto start = simulation.world.clock.now();
+    while (simulation.world.clock.now() - start < 15min) {
+      REQUIRE_FALSE(is_admitted());
+      reconciler.has_run() ? end_run(reason, {"no-rollback"}) : step(5s);
+    }
+    CHECK(reports("`kubectl delete pod` would start them with the new image"));
+    CHECK(std::ranges::count(events, "EvictionBlocked") == 1);
+    CHECK_FALSE(std::ranges::contains(events, "RisksTaken"));
+    CHECK(std::ranges::none_of(runs, [](const auto& one) { return one.has("--by-eviction"); }));
+
+    revision = "2.14.4-b";  // only the config differs
+    CHECK(is_admitted());
+    revision = "2.14.5";
+    CHECK_FALSE(is_admitted());
+    annotations.set("natsctl/accept", "eviction-changes-version");
+    CHECK(is_admitted());
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: no timeout takes the risk of erasing a stream") {

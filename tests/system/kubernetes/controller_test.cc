@@ -342,7 +342,7 @@ TEST_SUITE("kubernetes: controller") {
     served.change("{}");
     const auto refused = served.change(with_tag(to.version), run::kRefused);
     CHECK_MESSAGE(refused.has("Set the Pod template to 2.1"), refused.text);
-    CHECK(refused.has("an evicted Pod would restart with the refused change"));
+    CHECK(refused.has("evictions of outdated Pods are blocked"));
     CHECK(served.has_event("Refused"));
     CHECK(served.natsctl({"status", "--statefulset", "nats"}).has("Controller: Refused."));
     CHECK(served.uids() == before);
@@ -386,7 +386,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a bad image is refused, an eviction still proceeds, and a revert restores the Pod") {
+  TEST_CASE("a bad image is refused, and blocks evictions until that risk is accepted") {
     Served served({.eviction_timeout = "10s"});
     const auto version = support::Release::real("newest").version;
     auto before = served.uids();
@@ -394,6 +394,11 @@ TEST_SUITE("kubernetes: controller") {
     CHECK_MESSAGE(refused.has(version + "-typo"), refused.text);
     CHECK(served.uids() == before);
     CHECK(served.request_eviction("nats-1").has("Refused"));
+    Served::until("the timeout has passed", [&] {
+      return served.request_eviction("nats-1").has("eviction-changes-version");
+    });
+    CHECK(served.uids() == before);
+    served.lab.kubectl({"annotate", "statefulset/nats", "natsctl/accept=eviction-changes-version"});
     Served::until("the webhook gives way",
                   [&] { return served.request_eviction("nats-1").exit_code == 0; });
     Served::until("its image is missing", [&] {
