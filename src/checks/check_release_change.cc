@@ -70,14 +70,17 @@ findings::Findings check_pending_release(const Input& input) {
     return step.action == playbook::kVerify;
   });
   if (!(keeps_release && restarts) && !is_complete_upgrade) return {};
+  // check_release_change() reports the Pods that a partial upgrade holds on their version.
+  const bool is_half_upgraded = std::ranges::any_of(
+      input.nodes, [&](const auto* node) { return restarts_with_release(input, *node); });
 
   for (const auto* node : input.nodes) {
     const auto* host = input.host(node->name);
     if (!host || !host->running || host->next_image.empty()) continue;
     const auto& planned = input.plan.release_of(*node).image;
     const auto& expected = planned.empty() ? host->running->image : planned;
-    if (host->next_image == expected || (!restarts && host->next_image == host->running->image))
-      continue;
+    const bool keeps_image = host->next_image == host->running->image;
+    if (host->next_image == expected || (keeps_image && (!restarts || is_half_upgraded))) continue;
     return {kPendingVersion.at(
         "",
         fmt::format("The Pod template has the image {}, but the plan expects {}.",

@@ -70,6 +70,9 @@ TEST_SUITE("checks: versions") {
     plan.release.image = "nats:2.10.27";
     CHECK(with_template("nats:2.10.27").empty());
     CHECK(with_template("nats:2.11.0") == support::Ids{"pending-version", "wrong-playbook"});
+    host("A").state.next_image = "nats:2.10.27";  // and B is held
+    host("B").state.next_image = "nats:2.9.10";
+    CHECK(findings(checks::check_pending_release).empty());
     plan.release = {"2.9.10", {}, ""};
     CHECK(with_template("nats:2.9.10").empty());
     CHECK(with_template("nats:2.10.27") == support::Ids{"pending-version"});
