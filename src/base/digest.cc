@@ -2,14 +2,16 @@
 #include "base/digest.h"
 
 #include "base/files.h"
+#include "base/sha256.h"
 
 #include <array>
+#include <bit>
 #include <ctime>
 #include <map>
 #include <mutex>
 
 #include <fmt/format.h>
-#define OPENSSL_SUPPRESS_DEPRECATED  // see sha256()
+#define OPENSSL_SUPPRESS_DEPRECATED  // see Sha256
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 #include <sys/stat.h>
@@ -18,13 +20,31 @@ namespace base {
 
 // Uses the deprecated low-level API: the new API of OpenSSL 3 initializes the whole library, which
 // costs an idle broker 2 MiB for the digest that it derives its name from.
-std::string sha256(std::string_view bytes) {
+Sha256::Sha256() {
+  static_assert(sizeof state_ == sizeof(SHA256_CTX));
+  SHA256_Init(reinterpret_cast<SHA256_CTX*>(state_.data()));
+}
+
+void Sha256::add(std::string_view bytes) {
+  SHA256_Update(reinterpret_cast<SHA256_CTX*>(state_.data()), bytes.data(), bytes.size());
+}
+
+std::array<unsigned char, SHA256_DIGEST_LENGTH> Sha256::bytes() const {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256_CTX state;
-  SHA256_Init(&state);
-  SHA256_Update(&state, bytes.data(), bytes.size());
+  auto state = std::bit_cast<SHA256_CTX>(state_);
   SHA256_Final(digest.data(), &state);
+  return digest;
+}
+
+std::string Sha256::hex() const {
+  const auto digest = bytes();
   return fmt::format("{:02x}", fmt::join(digest, ""));
+}
+
+std::string sha256(std::string_view bytes) {
+  Sha256 digest;
+  digest.add(bytes);
+  return digest.hex();
 }
 
 // Binaries are verified before each use, which takes about 100 ms, so digests are cached. The
