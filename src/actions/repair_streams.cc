@@ -7,6 +7,7 @@
 #include "actions/jetstream/replica_readings.h"
 #include "actions/jetstream/replicas.h"
 #include "actions/jetstream/scaling.h"
+#include "backup/way_back.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cluster/damage.h"
@@ -98,9 +99,9 @@ class StreamRebuilder {
     const auto& configured = context_.plan.policy.jetstream.backup;
     const auto root =
         configured.empty() ? context_.run_directory / "backup" : configured / context_.run_id;
-    const auto directory = TRY(back_up_stream(context_, stream_, root));
-    context_.add_note("backup saved (use `nats stream restore` to restore it): " +
-                      base::shell_word(directory.string()));
+    TRY(back_up_stream(context_, stream_, root));
+    restore_command_ = backup::restore_command(context_.plan, root, {stream_.path()});
+    context_.add_note("backup saved; to restore it: " + restore_command_);
     return {};
   }
 
@@ -177,13 +178,16 @@ class StreamRebuilder {
     const auto remaining = cluster::raft_groups(later);
     const auto stream = remaining.find(stream_.key());
     if (stream == remaining.end() || stream->second.replica_on(good_)) return {};
-    return Error(ErrorCode::protocol,
-                 "scaling down did not keep the replica on " + good_ + "; restore the backup");
+    return Error(
+        ErrorCode::protocol,
+        "scaling down did not keep the replica on " + good_ +
+            (restore_command_.empty() ? "" : "; delete the stream, and run " + restore_command_));
   }
 
   Context& context_;
   const cluster::RaftGroupView& stream_;
   const std::string good_;
+  std::string restore_command_;  // empty without a backup
 };
 
 // Returns the node of the good replica.

@@ -1,1 +1,1 @@
-module(checks DEPENDS base findings nats rules plan playbook net platform cluster probe release config clients gates)
+module(checks DEPENDS base findings nats rules plan playbook net platform cluster backup probe release config clients gates)

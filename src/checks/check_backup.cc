@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "backup/inventory.h"
 #include "base/files.h"
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
@@ -20,12 +21,6 @@ const findings::Kind kStreamUnreadable(
      .explanation = "policy.jetstream.backup and policy.jetstream.verify_content read each stream "
                     "through its account's JetStream API. natsctl can access the account of the "
                     "`auth` user, or every account through a temporary node."});
-
-const findings::Kind kNotBackedUp(
-    {.id = "not-backed-up",
-     .severity = findings::Severity::note,
-     .why = "The backup will not include this stream.",
-     .explanation = "Only {memory-snapshots} can snapshot memory streams."});
 
 const findings::Kind kUnusedStreamPolicy(
     {.id = "unused-stream-policy",
@@ -72,23 +67,24 @@ findings::Findings check_backup(const Input& input) {
   std::uint64_t bytes = 0;
   for (const auto& [key, stream] : streams_in(input.now)) {
     add_if_unreadable(found, access, stream);
-    if (cluster::supports_backup(stream, input.now)) {
+    findings::append(found, backup::find_unsupported(stream, input.now));
+    if (cluster::supports_backup(stream, input.now))
       bytes += stream.replicas.front().stream->state.bytes;
-    } else {
-      found.push_back(kNotBackedUp.at(stream.path(), "This memory stream cannot be backed up."));
-    }
   }
-
-  const auto size =
-      fmt::format("The backup needs about {} in {}", base::format_bytes(bytes), directory.string());
-  const auto available = base::free_space(directory);
   // A recorded snapshot may be checked on a different host from the one that runs the upgrade.
-  if (input.poller && !(available && *available > bytes)) {
-    found.push_back(kDiskFull.at("",
-                                 size + ", which is more than is available.",
-                                 "Free disk space, or change policy.jetstream.backup."));
-  }
+  if (input.poller) findings::append(found, check_backup_space(directory, bytes));
   return found;
+}
+
+findings::Findings check_backup_space(const std::filesystem::path& directory, std::uint64_t bytes) {
+  if (const auto available = base::free_space(directory); available && *available > bytes)
+    return {};
+  return {
+      kDiskFull.at("",
+                   fmt::format("The backup needs about {} in {}, which is more than is available.",
+                               base::format_bytes(bytes),
+                               directory.string()),
+                   "Free disk space, or choose a different directory.")};
 }
 
 findings::Findings check_content_verification(const Input& input) {

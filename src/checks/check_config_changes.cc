@@ -263,14 +263,13 @@ void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
     for (const auto& stream : account.stream_detail)
       names.push_back(stream.name);
     std::ranges::sort(names);
-    changes.push_back(
-        {"accounts",
-         fmt::format("does not enable JetStream for account {}, which has {} ({})",
-                     account.name,
-                     base::count_of(names.size(), "stream"),
-                     base::first_few(names, 5)),
-         "These streams would become inaccessible.",
-         "Back them up with `nats stream backup`, and restore them in a new account."});
+    changes.push_back({"accounts",
+                       fmt::format("does not enable JetStream for account {}, which has {} ({})",
+                                   account.name,
+                                   base::count_of(names.size(), "stream"),
+                                   base::first_few(names, 5)),
+                       "These streams would become inaccessible.",
+                       "Back them up with `natsctl backup`, and restore them in a new account."});
   }
 }
 

@@ -74,7 +74,7 @@ findings::Findings find_missing_directories(const RunningNode& running) {
     found.push_back(
         kStoreMissing.at(node.name,
                          fmt::format("The server's streams are not in {}.", store.string()),
-                         "Before the server restarts, back up its streams with `nats account "
+                         "Before the server restarts, back up its streams with `natsctl "
                          "backup`. Then make its store available at that path."));
   }
   return found;

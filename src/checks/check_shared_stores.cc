@@ -21,9 +21,9 @@ const findings::Kind kStoreShared(
          "Several servers have the same JetStream directory, for example because they mount the "
          "same volume. Such a cluster can run for a long time, but the next restart destroys "
          "data.\n\nThe files of these servers are mixed, so a copy of the directory is not a "
-         "reliable backup. Back up each account's streams through the running servers with `nats "
-         "account backup`. Then give each server its own empty store, and restore the streams with "
-         "`nats account restore`."});
+         "reliable backup. Back up the streams through the running servers with `natsctl "
+         "backup`. Then give each server its own empty store, and restore the streams with "
+         "`natsctl restore`."});
 
 struct StoreUsers {
   std::set<std::string> nodes;
@@ -91,7 +91,7 @@ findings::Findings check_shared_stores(const Input& input) {
                     users.is_in_use ? "share" : "would share",
                     users.directory),
         users.is_in_use
-            ? "Before any of them restarts, back up the streams with `nats account backup`. Then "
+            ? "Before any of them restarts, back up the streams with `natsctl backup`. Then "
               "give each server its own store, and restore the backup."
             : "Give each server its own store_dir."));
   }

@@ -86,12 +86,12 @@ findings::Findings check_store(const Input& input) {
     found.push_back(cluster::kStoreNotPersistent.at(
         group.path(),
         "The stream's only replica is in " + cause->second + ".",
-        fmt::format(
-            "{} with `nats stream backup` before you {}, and restore it afterwards: the new "
-            "store starts empty.",
-            is_standalone(input, group) ? "Back up the stream"
-                                        : "Scale the stream to three replicas. Or back it up",
-            remedies.at(cause->first))));
+        fmt::format("{} with `natsctl backup` before you {}, and restore it afterwards: the new "
+                    "store starts empty.",
+                    is_standalone(input, group)
+                        ? "Back up the stream"
+                        : "Scale the stream to three replicas. Or back it up",
+                    remedies.at(cause->first))));
   }
   return found;
 }

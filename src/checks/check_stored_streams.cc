@@ -84,7 +84,8 @@ findings::Findings check_membership(const RunningNode& running) {
   return {kStreamsOrphaned.at(
       running.node.name,
       fmt::format("The config adds a cluster block, so the server would delete its {}.", count),
-      "Remove the cluster block. Back up the streams and restore them to a new cluster.")};
+      "Remove the cluster block. Move the streams to a new cluster with `natsctl backup` and "
+      "`natsctl restore`.")};
 }
 
 findings::Findings check_previous_key(const RunningNode& running) {

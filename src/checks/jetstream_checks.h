@@ -62,6 +62,9 @@ bool restarts_without_store(const plan::Node& node,
 // Checks that the run can make the backup that the plan asks for.
 findings::Findings check_backup(const Input& input);
 
+// Checks that a directory on this host has room for streams of this size.
+findings::Findings check_backup_space(const std::filesystem::path& directory, std::uint64_t bytes);
+
 // Checks that the run can read the streams selected by policy.jetstream.verify_content.
 findings::Findings check_content_verification(const Input& input);
 

@@ -3,7 +3,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 unity_sources(parts 32 ${sources})  # parses CLI11 only once
 add_library(cli STATIC ${parts})
-target_link_libraries(cli PUBLIC project_settings base nats plan playbook net platform cluster probe release clients gates discover checks actions run output web commands rehearsal controller
+target_link_libraries(cli PUBLIC project_settings base nats plan playbook net platform cluster backup probe release clients gates discover checks actions run output web commands rehearsal controller
                       PRIVATE CLI11::CLI11)
 target_precompile_headers(cli REUSE_FROM standard_library)
 

@@ -57,6 +57,8 @@ Command reload_command();
 Command restart_command();
 Command repair_command();
 Command replace_command();
+Command backup_command();
+Command restore_command();
 Command controller_command();
 Command wait_command();
 Command rehearse_command();

@@ -56,6 +56,18 @@ const std::map<std::string, UsageGuide> kGuides = {
                    "natsctl runs plan.yaml    # everybody's changes of that cluster",
                    "natsctl runs --ssh h1,h2,h3 --sudo"},
       .common_options = words("CLUSTER --output --context")}},
+    {"backup",
+     {.examples = {"natsctl backup --dir backups --ssh h1,h2,h3 --sudo",
+                   "natsctl backup --dir backups --statefulset nats --namespace shop",
+                   "natsctl backup --dir backups nats://h1:4222 --creds all-accounts/"},
+      .common_options =
+          words("CLUSTER --dir --accounts --streams --trial-restore --dry-run --accept --user "
+                "--creds")}},
+    {"restore",
+     {.examples = {"natsctl restore --from backups/20270109-020000-prod --ssh h1,h2,h3 --sudo",
+                   "natsctl restore --from backups/20270109-020000-prod plan.yaml --replicas 3"},
+      .common_options = words("CLUSTER --from --accounts --streams --replicas --dry-run --yes "
+                              "--accept --user --creds")}},
     {"rehearse",
      {.examples = {"natsctl rehearse --to 2.15 --ssh h1,h2,h3 --sudo",
                    "natsctl rehearse plan.yaml --from-binary ./nats-server",

@@ -13,7 +13,7 @@ const findings::Kind kDeadLetters(
          "A work queue or interest stream retains messages that have reached a consumer's "
          "max_deliver limit, so that they can be inspected. At startup, the server mistakes them "
          "for acknowledged messages and deletes them.\n\nIf you need these messages, copy them "
-         "first, for example with `nats stream backup`. natsctl raises this risk only if the "
+         "first, for example with `natsctl backup`. natsctl raises this risk only if the "
          "stream contains such messages, and checks again before restarting each server.",
      .source = "nats-server issue 7817, PR 6575 and PR 7845"});
 

@@ -28,14 +28,6 @@ std::uint64_t total_reserved_bytes(const nats::Jsz& jsz, const std::string& stor
   return bytes;
 }
 
-bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
-  const auto& tags = sample.varz->tags;
-  return !std::ranges::contains(tags, kTagWithoutStreams) &&
-         std::ranges::all_of(stream.placement["tags"].texts(), [&](const std::string& tag) {
-           return std::ranges::contains(tags, base::lower(tag));
-         });
-}
-
 bool keeps_its_replica(const std::string& holder, const ReplicaRequest& request) {
   return holder != request.leaving && (request.source.empty() || holder == request.source);
 }
@@ -126,13 +118,21 @@ Placement::Servers Placement::find_eligible_servers(const RaftGroupView& group,
   return targets;
 }
 
-std::string Placement::check_zones(const RaftGroupView& group,
-                                   const ReplicaRequest& request,
-                                   Servers servers) const {
-  const auto prefix = base::lower(group.replicas.front().sample->jsz.config.unique_tag);
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
+  const auto& tags = sample.varz->tags;
+  return !std::ranges::contains(tags, kTagWithoutStreams) &&
+         std::ranges::all_of(stream.placement["tags"].texts(), [&](const std::string& tag) {
+           return std::ranges::contains(tags, base::lower(tag));
+         });
+}
+
+std::string check_unique_tag(const nats::JetStreamConfig& config,
+                             const nats::StreamSettings& stream,
+                             std::vector<const Sample*> servers,
+                             int count) {
+  const auto prefix = base::lower(config.unique_tag);
   const auto has_prefix = [&](const std::string& tag) { return tag.starts_with(prefix); };
-  if (prefix.empty() ||
-      std::ranges::any_of(stream_detail_of(group).config.placement["tags"].texts(), has_prefix))
+  if (prefix.empty() || std::ranges::any_of(stream.placement["tags"].texts(), has_prefix))
     return {};
 
   std::erase_if(servers, [](const Sample* server) { return !server->varz; });
@@ -142,8 +142,17 @@ std::string Placement::check_zones(const RaftGroupView& group,
     if (const auto zone = std::ranges::find_if(tags, has_prefix); zone != tags.end())
       zones.insert(*zone);
   }
-  if (std::ssize(zones) >= request.count) return {};
-  return fmt::format("unique_tag needs {} servers with different '{}' tags", request.count, prefix);
+  if (std::ssize(zones) >= count) return {};
+  return fmt::format("unique_tag needs {} servers with different '{}' tags", count, prefix);
+}
+
+std::string Placement::check_zones(const RaftGroupView& group,
+                                   const ReplicaRequest& request,
+                                   Servers servers) const {
+  return check_unique_tag(group.replicas.front().sample->jsz.config,
+                          stream_detail_of(group).config,
+                          std::move(servers),
+                          request.count);
 }
 
 // Checks max_ha_assets. Before 2.15.1, a server at that limit rejects a new group, and its /healthz

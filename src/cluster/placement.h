@@ -32,6 +32,15 @@ using GroupLimits = std::map<std::string, std::optional<std::int64_t>>;
 // Returns whether /varz has the server's JetStream limits, which it does from 2.11 on.
 bool reports_limits(const Sample& sample);
 
+// Returns whether the server takes streams, and has the stream's placement tags. REQUIRES: /varz.
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream);
+
+// Returns why `servers` cannot hold `count` replicas under `unique_tag`, or an empty string.
+std::string check_unique_tag(const nats::JetStreamConfig& config,
+                             const nats::StreamSettings& stream,
+                             std::vector<const Sample*> servers,
+                             int count);
+
 // Checks and reserves capacity for new replicas, so that two streams cannot claim the same
 // capacity.
 class Placement {

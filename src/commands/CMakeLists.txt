@@ -1,1 +1,1 @@
-module(commands DEPENDS base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web)
+module(commands DEPENDS base nats findings rules plan playbook net platform cluster backup probe release config clients gates discover checks actions run output web)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/monitoring_proxy.h"
 
-#include "actions/action_table.h"
 #include "base/first_few.h"
 #include "base/wait.h"
+#include "commands/access_node.h"
 #include "output/console.h"
 #include "plan/temp_node.h"
 
@@ -15,34 +15,16 @@ namespace commands {
 
 namespace {
 
-base::Result<void> apply_to_temp_node(Session& session, const std::string& action) {
-  playbook::Step step{.id = action, .action = action, .node = session.plan.temp_node->node.name};
-  playbook::make_access_only(step);
-  const cluster::Baseline before;
-  actions::OutsideRun run(session.plan, step);
-  actions::Context context{.plan = session.plan,
-                           .step = step,
-                           .before = before,
-                           .executors = session.executors,
-                           .poller = *session.poller,
-                           .clock = *session.clock,
-                           .run = run,
-                           .stop = base::wait_context().stop,
-                           .run_id = {}};
-  const auto applied = actions::find_action(action)->apply(context);
-  return applied ? base::Result<void>() : applied.failure().error;
-}
-
 base::Result<void> remove_monitoring_proxy(Session& session) {
-  TRY(apply_to_temp_node(session, "remove-temp-node"));
+  TRY(apply_outside_run(session, "remove-temp-node"));
   return session.executors.at(session.plan.temp_node->node.name)->forget();
 }
 
 // Succeeds if at least one member responds through the proxy. The checks report the others.
 base::Result<void> start_monitoring_proxy(Session& session) {
   constexpr auto kRouteTimeout = std::chrono::seconds(10);
-  TRY(apply_to_temp_node(session, "remove-temp-node"));  // a leftover node may use other ports
-  TRY(apply_to_temp_node(session, "add-temp-node"));
+  TRY(apply_outside_run(session, "remove-temp-node"));  // a leftover node may use other ports
+  TRY(apply_outside_run(session, "add-temp-node"));
 
   const auto& nodes = session.plan.nodes;
   std::ptrdiff_t seen = 0;

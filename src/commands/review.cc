@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/review.h"
 
+#include "backup/way_back.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
@@ -423,7 +424,16 @@ std::string overview_of_target(const Session& session) {
 std::string overview_of(const Session& session, const Review& review, run::Approve approve) {
   const bool has_controller =
       !session.executors.at(review.plan.nodes.front().name)->describe_controller().empty();
+  const auto versions = versions_of(review.path);
+  const auto way_back = backup::describe_way_back(
+      review.plan,
+      {.running = backup::versions_with_streams(review.now),
+       .target = versions.empty() ? review.plan.release.version : versions.back(),
+       .backs_up = playbook::has_effect(review.preview.steps, playbook::Effect::backs_up_streams),
+       .findings = review.findings});
   return operation_for(review).overview(session, review) + overview_of_target(session) +
+         output::overview_row("backup", way_back.backup, session.settings.terminal()) +
+         output::overview_row("way back", way_back.limits, session.settings.terminal()) +
          (has_controller
               ? output::wrap(
                     "The natsctl controller manages this StatefulSet. It waits for this "

@@ -54,6 +54,7 @@ std::string command_that_saves_plan(plan::Plan plan, playbook::RunbookFiles& fil
     release.mirror = *mirror;
   // The commands use none of these, which may name further files.
   plan.policy.playbook = plan::Policy().playbook;
+  plan.policy.jetstream.backup.clear();
   plan.hooks = {};
   plan.probe.reset();
   plan.file.clear();
@@ -260,7 +261,9 @@ void select_streams(actions::Manual& manual, Session& session) {
 bool needs_more_access(const actions::Manual& manual, const Session& session) {
   cluster::StreamAccess access(manual.plan, *session.poller);
   const auto is_denied = [&](const auto& entry) { return !access.check(entry.second); };
-  return std::ranges::any_of(manual.scaled, is_denied) ||
+  const bool backs_up = playbook::has_effect(manual.steps, playbook::Effect::backs_up_streams);
+  return (backs_up && std::ranges::any_of(manual.groups, is_denied)) ||
+         std::ranges::any_of(manual.scaled, is_denied) ||
          std::ranges::any_of(manual.queues, is_denied);
 }
 

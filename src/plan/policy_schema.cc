@@ -105,8 +105,8 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("backup",
                      &JetStream::backup,
                      path_value(),
-                     "Local directory to back up every stream to before the first server stops, in "
-                     "`nats stream backup` format; default: no backup"),
+                     "Local directory to back up every stream to before the first server stops, as "
+                     "`natsctl backup` does; default: no backup"),
       key<JetStream>("verify_content",
                      &JetStream::verify_content,
                      streams_value(),

@@ -566,7 +566,7 @@ class Procedure {
                  !request.contains("$SYSTEM")
                      ? ""
                      : " Set `SYSTEM` to a nats CLI context for the system account."),
-        fmt::arg("programs", input_.functions.empty() ? "curl and jq" : "curl, jq and natsctl"),
+        fmt::arg("programs", input_.save_plan.empty() ? "curl and jq" : "curl, jq and natsctl"),
         fmt::arg("functions", base::printable(input_.functions + input_.prompt)),
         fmt::arg("table", to_columns(table)),
         fmt::arg("variables", base::join(table.front(), " ")),

@@ -148,6 +148,8 @@ behaviors:
   own-storage-is-free: ">=2.14.6"
   # Memory streams can be backed up. Source: seen with 2.10.27 and 2.15.1.
   memory-snapshots: ">=2.15"
+  # Snapshots are archives of messages, which other releases cannot restore. Source: d3b7a0be0.
+  message-archives: ">=2.15"
 
 # `natsctl check` lists these advisories. Only an upgrade that adds one is a risk (advisory-added).
 # Source: advisories.nats.io up to 29 June 2026; severities from the GitHub Advisory Database.

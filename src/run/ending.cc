@@ -3,6 +3,7 @@
 
 #include "actions/clients/reconnects.h"
 #include "actions/jetstream/replica_conflicts.h"
+#include "backup/way_back.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
@@ -265,6 +266,7 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
                                      .problems = problems,
                                      .now = now,
                                      .kept_for_quorum = outcome.kept_for_quorum});
+    ending.impact.append_range(backup::describe_restores(run.context.plan, ending.risks));
     ending.remedies = cluster::commands_of(problems);
     ending.follow_ups = clean_up(run, outcome);
     std::ranges::move(collect_follow_ups(run), std::back_inserter(ending.follow_ups));

@@ -10,7 +10,7 @@ base::Result<void> check_state_owner(const RunStore& store) {
   const auto checked = [&]() -> base::Result<void> {
     // Other entries need not be natsctl's, as with --state-dir=.
     TRY(base::check_own_directory(directory, 0));
-    for (const auto* name : {"runs", "locks", "edits"})
+    for (const auto* name : {"runs", "locks", "edits", "restores"})
       TRY(base::check_own_directory(directory / name, base::kWholeTree));
     // Below clusters/NAME/state are the directories of local nodes, with files of the servers' users.
     return base::check_own_directory(directory / "clusters", 2);

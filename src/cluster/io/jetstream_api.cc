@@ -6,8 +6,6 @@
 #include "cluster/temp_node_access.h"
 
 #include <algorithm>
-#include <condition_variable>
-#include <deque>
 #include <mutex>
 
 #include <fmt/core.h>
@@ -31,15 +29,6 @@ std::string api_subject(const RaftGroupView& group, const std::string& verb) {
   return fmt::format("$JS.API.CONSUMER.{}.{}.{}", verb, group.stream, group.consumer);
 }
 
-Result<Json> parse_api_response(const std::string& subject, const net::Message& response) {
-  auto json = TRY(Json::parse(response.data));
-  const auto* error = json.find("error");
-  if (error == nullptr) return json;
-  const auto code =
-      (*error)["code"].integer() == kNotFound ? ErrorCode::not_found : ErrorCode::refused;
-  return Error(code, fmt::format("{}: {}", subject, (*error)["description"].text()));
-}
-
 net::ConnectSettings settings_for(const std::vector<std::string>& servers, const plan::Auth& auth) {
   net::ConnectSettings settings;
   settings.servers = servers;
@@ -50,32 +39,16 @@ net::ConnectSettings settings_for(const std::vector<std::string>& servers, const
   return settings;
 }
 
-// Passes messages from the thread of a subscription to another one.
-class ChunkQueue {
- public:
-  void push(const net::Message& chunk) {
-    const std::lock_guard lock(mutex_);
-    chunks_.push_back(chunk);
-    arrived_.notify_one();
-  }
-
-  Result<net::Message> pop() {
-    constexpr auto kMaxSilence = std::chrono::seconds(30);
-    std::unique_lock lock(mutex_);
-    if (!arrived_.wait_for(lock, kMaxSilence, [&] { return !chunks_.empty(); }))
-      return Error(ErrorCode::timeout, "the server stopped sending the snapshot");
-    auto chunk = std::move(chunks_.front());
-    chunks_.pop_front();
-    return chunk;
-  }
-
- private:
-  std::mutex mutex_;
-  std::condition_variable arrived_;
-  std::deque<net::Message> chunks_;
-};
-
 }  // namespace
+
+Result<Json> parse_api_response(const std::string& subject, const net::Message& response) {
+  auto json = TRY(Json::parse(response.data));
+  const auto* error = json.find("error");
+  if (error == nullptr) return json;
+  const auto code =
+      (*error)["code"].integer() == kNotFound ? ErrorCode::not_found : ErrorCode::refused;
+  return Error(code, fmt::format("{}: {}", subject, (*error)["description"].text()));
+}
 
 std::size_t max_concurrent_accounts() {
   constexpr std::size_t kMaxConnections = 32;
@@ -288,26 +261,6 @@ Result<std::function<bool()>> JetStreamApi::subscribe(
 
 Result<Json> JetStreamApi::account_info(const std::string& account) {
   return send(account, "$JS.API.INFO", {}, kApiTimeout);
-}
-
-Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
-                                    const std::function<Result<void>(std::string_view)>& write,
-                                    base::nanoseconds timeout) {
-  const auto connection = TRY(connection_to(stream.account));
-  const auto inbox = connection->new_inbox();
-  const auto chunks = std::make_shared<ChunkQueue>();
-  TRY(connection->subscribe(
-      inbox, "", [chunks](const net::Message& chunk) { chunks->push(chunk); }));
-  const auto options = Json::object({{"deliver_subject", inbox}, {"jsck", true}});
-  const auto response =
-      TRY(send(stream.account, api_subject(stream, "SNAPSHOT"), options, timeout));
-  for (;;) {
-    const auto chunk = TRY(chunks->pop());
-    if (chunk.data.empty()) break;
-    TRY(write(chunk.data));
-    if (!chunk.reply.empty()) TRY(connection->publish(chunk.reply, ""));  // flow control
-  }
-  return Json::object({{"config", response["config"]}, {"state", response["state"]}});
 }
 
 }  // namespace cluster

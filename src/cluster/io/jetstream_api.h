@@ -29,6 +29,10 @@ namespace cluster {
 // socket and a few threads. The result is 32, or less if the limit on open files is low.
 std::size_t max_concurrent_accounts();
 
+// Parses the response to a request on `subject`, and converts an API error as described above.
+base::Result<base::Json> parse_api_response(const std::string& subject,
+                                            const net::Message& response);
+
 // Keeps up to max_concurrent_accounts() connections open, and closes the least recently used one to
 // make room. A connection with a pending request or a subscription is never closed.
 class JetStreamApi {
@@ -90,21 +94,14 @@ class JetStreamApi {
   // Returns the account's usage and limits.
   base::Result<base::Json> account_info(const std::string& account);
 
-  // Takes a snapshot of the stream and its consumers, and passes it to `write` in chunks on the
-  // calling thread. Stops if `write` fails. The server verifies the message checksums first.
-  // Returns {"config": …, "state": …}. The caller must verify that the snapshot is complete. Each
-  // call leaves a subscription open until the connection is closed.
-  base::Result<base::Json> snapshot(
-      const RaftGroupView& stream,
-      const std::function<base::Result<void>(std::string_view)>& write,
-      base::nanoseconds timeout);
+  // Returns the connection of an account, for transfers that take more than a request. It stays open
+  // as long as the caller holds it.
+  using Connection = std::shared_ptr<net::NatsConnection>;
+  base::Result<Connection> connection_to(const std::string& account);
 
  private:
   JetStreamApi() = default;
 
-  using Connection = std::shared_ptr<net::NatsConnection>;
-
-  base::Result<Connection> connection_to(const std::string& account);
   base::Result<net::ConnectSettings> settings_of(const std::string& account);
   void close_idle_connections();
   base::Result<std::vector<std::string>> list_names(const std::string& account,

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/backup_streams.h"
 #include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -191,30 +190,6 @@ struct Shop {
   std::optional<e2e::JetStreamClient> client;
 };
 
-// Does what `nats stream restore` does.
-void restore(Shop& shop, const std::filesystem::path& directory) {
-  const auto stream = directory.filename().string();
-  const auto metadata = base::read_file(directory / "backup.json");
-  const auto archive = base::read_file(directory / "stream.tar.s2");
-  REQUIRE((metadata && archive));
-  std::string subject;
-  support::eventually("the restore starts", [&] {
-    subject =
-        shop.client->api("STREAM.RESTORE." + stream, *Json::parse(*metadata))["deliver_subject"]
-            .text();
-    return !subject.empty();
-  });
-  net::ConnectSettings settings;
-  settings.servers = shop.urls;
-  const auto connection = net::NatsConnection::open(settings);
-  REQUIRE(connection);
-  constexpr std::size_t kChunkBytes = 64 * 1024;
-  for (std::size_t at = 0; at < archive->size(); at += kChunkBytes)
-    REQUIRE((*connection)
-                ->request(subject, archive->substr(at, kChunkBytes), std::chrono::seconds(30)));
-  REQUIRE((*connection)->request(subject, "", std::chrono::seconds(30)));
-}
-
 // D loses a block of ORDERS, which has a consumer with each kind of replica count. `kill`: a place of
 // the journal at which the first attempt dies; empty: none.
 void check_repair(const std::string& release, const std::string& leader, const std::string& kill) {
@@ -263,6 +238,11 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   REQUIRE(last >= messages);
   shop.set_policy("backup: backups");
   if (from == "2.9") shop.testbed.accept({"stream-offline:FILE"});  // because of its consumer
+  if (from != "newest") {
+    const auto refused = shop.expect(run::kRefused, {"check", shop.testbed.plan()});
+    CHECK_MESSAGE(support::finds(refused.text, "not-backed-up", "SHOP/MEMORY"), refused.text);
+    shop.testbed.accept({"not-backed-up:MEMORY"});
+  }
   if (from == to) {
     shop.testbed.change_plan(
         "policy: {", "auth: { user: shop, password_file: password }\npolicy: { playbook: restart,");
@@ -272,20 +252,14 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   shop.kill("after step_finished cluster/backup-streams", {"resume"});
   const auto directory = shop.testbed.path("backups") / shop.testbed.newest_run().filename();
   const auto report = shop.testbed.natsctl({"report"});
-  CHECK(report.has("nats stream restore " + directory.string()));
-  CHECK(report.has("(in-memory or unhealthy): SHOP/MEMORY") == (from != "newest"));
+  CHECK(report.has("--from " + directory.string()));
+  CHECK(report.has("not backed up: SHOP/MEMORY") == (from != "newest"));
   shop.expect(run::Reason::aborted, {"abort"});
 
   REQUIRE(shop.client->api("STREAM.DELETE.FILE")["success"].boolean());
-  restore(shop, directory / "SHOP/FILE");
+  shop.expect(0, {"restore", "--yes", shop.testbed.plan(), "--from", directory});
   CHECK(shop.info("FILE")["state"]["messages"].integer() == last);
   CHECK(shop.info("FILE.READER")["ack_floor"]["stream_seq"].integer() == 10);
-
-  auto archive = *base::read_file(directory / "SHOP/FILE/stream.tar.s2");
-  CHECK_FALSE(actions::verify_backup(
-      shop.testbed.file("truncated", archive.substr(0, archive.size() - 1))));
-  ++archive[archive.size() / 2];
-  CHECK_FALSE(actions::verify_backup(shop.testbed.file("damaged", archive)));
 }
 
 }  // namespace

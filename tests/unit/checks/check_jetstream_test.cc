@@ -178,6 +178,17 @@ TEST_SUITE("checks: JetStream") {
     CHECK(finds(findings(checks::check_backup), "disk-full"));
   }
 
+  TEST_CASE_FIXTURE(JetStreamPair, "a memory stream that a backup would leave out is a risk") {
+    plan.policy.jetstream.backup = dir / "backups";
+    steps.list.push_back(make_step("backup-streams", ""));
+    steps.recovery["A"] = {make_step("restart-node", "A")};
+    CHECK_FALSE(finds(found_by(checks::check_backup), "not-backed-up"));
+    jetstream.show(cluster, [](const std::string&, nats::Jsz& jsz) {
+      jsz.account_details.at(0).stream_detail.at(0).config.storage = "memory";
+    });
+    CHECK(finds(findings(checks::check_backup), "not-backed-up"));
+  }
+
   TEST_CASE_FIXTURE(JetStreamPair, "replicas that differ before the run are a risk") {
     const auto shifted = [](const std::string& node, nats::Jsz& jsz) {
       auto& state = jsz.account_details[0].stream_detail[0].state;

@@ -176,9 +176,11 @@ TEST_SUITE("manual") {
     const std::string kTargets = "check upgrade rehearse discover runbook";
     const std::string kClusters =
         "check upgrade status rehearse drill discover runbook reload restart repair replace "
-        "add-temp-node remove-temp-node drain rebalance rollback runs";
+        "add-temp-node remove-temp-node drain rebalance rollback runs backup restore";
     const std::vector<std::pair<std::string, std::string>> rows = {
-        {"--to --binary --image", kTargets + " add-temp-node rollback"},
+        {"--to --image", kTargets + " add-temp-node rollback"},
+        {"--binary", kTargets + " add-temp-node rollback backup restore"},
+        {"--accounts --streams", "backup restore"},
         {"--via", kTargets},
         {"--playbook", "check upgrade rehearse runbook"},
         {"--keep-online", "check upgrade rehearse runbook reload restart"},
@@ -191,14 +193,15 @@ TEST_SUITE("manual") {
         {"--report", kRuns + " rehearse"},
         {"--deadline", kRuns + " rehearse wait"},
         {"--take-over", kRuns + " rollback abort add-temp-node remove-temp-node"},
-        {"--yes --dry-run", "upgrade rollback drill reload restart repair replace"},
+        {"--yes", "upgrade rollback drill reload restart repair replace restore"},
+        {"--dry-run", "upgrade rollback drill reload restart repair replace backup restore"},
         {"--accept",
-         kRuns +
-             " check rollback abort rehearse drill add-temp-node remove-temp-node drain rebalance"},
+         kRuns + " check rollback abort rehearse drill add-temp-node remove-temp-node drain "
+                 "rebalance backup restore"},
         {"--advisories", "check upgrade status explain"},
         {"--catalog",
          kRuns + " check status rollback abort rehearse drill add-temp-node remove-temp-node drain "
-                 "rebalance explain runbook controller report"},
+                 "rebalance explain runbook controller report backup restore"},
         {"--only", "upgrade restart"},
         {"--config", "rehearse reload"},
         {"--snapshot", "rehearse discover"},

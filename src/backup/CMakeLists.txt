@@ -1,0 +1,1 @@
+module(backup DEPENDS base nats findings rules plan net cluster)

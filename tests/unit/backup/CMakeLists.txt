@@ -1,0 +1,1 @@
+tests(backup_tests DEPENDS backup test_support)
