@@ -74,5 +74,5 @@ group(smoke system/smoke system/setups)  # first, since they take longest
 group(unit ${unit_directories})
 group(scenario scenario)
 group(broker broker broker/protocol broker/fuzz)
-group(system system/install system/faults system/inventory system/e2e system/lab system/containers system/kubernetes bench)
+group(system system/install system/faults system/inventory system/e2e system/backup system/lab system/containers system/kubernetes bench)
 add_dependencies(system_programs unit_programs scenario_programs broker_programs bench natsctl_bench)

@@ -9,3 +9,4 @@ add_test(NAME "bench: every scenario runs" COMMAND bench --quick --only-broker)
 set_tests_properties("bench: every scenario runs" PROPERTIES TIMEOUT 120 LABELS system)
 
 add_subdirectory(natsctl)
+add_subdirectory(backup)

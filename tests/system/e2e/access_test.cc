@@ -8,7 +8,7 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
-#include "tests/support/jwt_issuer.h"
+#include "tests/support/operator_setup.h"
 #include "tests/system/e2e/kills.h"
 #include "tests/system/e2e/testbed.h"
 
@@ -75,39 +75,6 @@ struct Tutorial {
 
   e2e::Testbed testbed;
   std::vector<std::unique_ptr<net::NatsConnection>> clients;
-};
-
-// An operator with accounts that have JetStream, and a directory with a user of each.
-struct OperatorSetup {
-  OperatorSetup() {
-    const auto define = [&](const std::string& line) { REQUIRE(issuer.define(line)); };
-    define("key| op operator");
-    define(R"(jwt| op_jwt by op {"sub":"@op@","iat":1,"nats":{"type":"operator","version":2}})");
-    config = "operator: @op_jwt@\nsystem_account: @sys@\nresolver: MEMORY\nresolver_preload {\n";
-    for (const std::string name : {"sys", "red", "blue"}) {
-      define(fmt::format("key| {} account", name));
-      define(fmt::format("key| {}_user user", name));
-      define(fmt::format(
-          R"(jwt| {0}_jwt by op {{"sub":"@{0}@","iat":1,"name":"{0}","nats":{{"type":"account",)"
-          R"("version":2,"limits":{{"subs":-1,"data":-1,"payload":-1,"conn":-1{1}}}}}}})",
-          name,
-          name == "sys" ? "" : R"(,"disk_storage":-1,"streams":-1,"consumer":-1)"));
-      define(fmt::format(
-          R"(jwt| {0}_login by {0} {{"sub":"@{0}_user@","iat":1,"nats":{{"type":"user","version":2,)"
-          R"("subs":-1,"data":-1,"payload":-1}}}})",
-          name));
-      config += fmt::format("  @{0}@: @{0}_jwt@\n", name);
-    }
-    config = issuer.filled(config + "}\n");
-  }
-
-  std::string creds_of(const std::string& account) const {
-    return support::make_creds(issuer.filled("@" + account + "_login@"),
-                               support::KeyPair::named(nats::NkeyKind::user, account + "_user"));
-  }
-
-  support::JwtIssuer issuer;
-  std::string config;
 };
 
 }  // namespace
@@ -201,7 +168,7 @@ TEST_SUITE("e2e: access") {
   TEST_CASE(
       "slow: in operator mode, a directory of credentials keeps the streams of several accounts "
       "online") {
-    const OperatorSetup setup;
+    const support::OperatorSetup setup;
     auto options = e2e::quick();
     options.from = options.to = support::Release::real("2.10");
     options.members = {"A", "B", "D"};
