@@ -44,7 +44,7 @@ const findings::Kind kNotInBackup(
      .explanation = "The manifest lists what was left out when the backup was taken, and why."});
 
 const findings::Kind kConsumerAhead(
-    {.id = "consumer-ahead",
+    {.id = "saved-consumer-ahead",
      .severity = findings::Severity::risk,
      .why = "It would skip the first messages that are published after the restore.",
      .explanation = "A snapshot of the store's files has the state of the consumers from a later "

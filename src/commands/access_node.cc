@@ -3,6 +3,7 @@
 
 #include "actions/action_table.h"
 #include "base/wait.h"
+#include "commands/same_cluster.h"
 #include "commands/unfinished_run.h"
 #include "output/console.h"
 #include "platform/platform.h"
@@ -118,7 +119,7 @@ base::Result<void> AccountSession::start_node() {
   if (!playbook::runs_temp_node(plan, view)) {
     // A run would take the node for its own, and remove it.
     const auto holder = fmt::format("natsctl {}, process {}", session.settings.command, ::getpid());
-    auto lock = TRY(session.settings.store().lock(session.cluster_identity(), {holder, ""}));
+    auto lock = TRY(session.settings.store().lock(state_lock_name(session), {holder, ""}));
     run::Leases leases(plan, session.executors, *session.clock, lease_options("", false));
     if (const auto status = TRY(leases.read()); !status.obstacle.empty())
       return refuse(status.obstacle);

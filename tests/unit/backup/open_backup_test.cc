@@ -100,7 +100,7 @@ TEST_SUITE("open backup") {
   TEST_CASE("a consumer that is ahead of the archive is a risk") {
     const Copy copy(kTar);
     add_without_manifest(copy, backup::consumer_state_entry("READER", {6, 6}));
-    CHECK(support::finds(copy.open().findings, "consumer-ahead", "SHOP/ORDERS/READER"));
+    CHECK(support::finds(copy.open().findings, "saved-consumer-ahead", "SHOP/ORDERS/READER"));
   }
 
   TEST_CASE("a consumer may deliver anywhere but to the server's APIs") {
