@@ -35,8 +35,9 @@ void migrate_to_format_4(base::Json& event) {
 // Format 5 added the state before a stop to the run records in `run_started`.
 void migrate_to_format_5(base::Json&) {}
 
-// Format 6 added the evidence `target-rejected`. An older failure of that kind pauses a resumed run
-// instead of ending it.
+// Format 6 added the events of a path and of disruptions, the measurements in samples, and the
+// evidence `target-rejected`. Without them, each hop is a run of its own, and a rejected target pauses
+// a resumed run instead of ending it.
 void migrate_to_format_6(base::Json&) {}
 
 // Each entry converts the format that is its index to the next one.

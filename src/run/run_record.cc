@@ -4,6 +4,7 @@
 #include "cluster/scaling_budget.h"
 #include "nats/version.h"
 #include "run/baseline.h"
+#include "run/path.h"
 
 #include <algorithm>
 #include <array>
@@ -125,7 +126,7 @@ base::Result<void> check_record_format(const Json& format) {
 std::string describe_run(const RunRecord& record) {
   const auto time = base::format_time(record.started);
   return fmt::format("run {} (user {}, {}, started {} {} UTC)",
-                     record.run,
+                     path_id_of(record.run),
                      record.user,
                      describe_goal(record),
                      time.substr(0, 10),

@@ -18,7 +18,7 @@ namespace released {
 inline constexpr auto kCommits = std::to_array<const char*>({"ae66992d", "f1b217db"});
 // Those with a journal and its plan.
 inline constexpr auto kRunCommits =
-    std::to_array<const char*>({"ae66992d", "f1b217db", "16baa477"});
+    std::to_array<const char*>({"ae66992d", "f1b217db", "16baa477", "5b76a173"});
 
 inline std::string path_of(const std::string& commit, const std::string& name) {
   return support::in_project("tests/unit/formats/released/" + commit + "/" + name);

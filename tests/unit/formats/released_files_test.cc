@@ -6,6 +6,7 @@
 #include "rehearsal/snapshot_checks.h"
 #include "run/journal.h"
 #include "run/journal_format.h"
+#include "run/provisions/demand.h"
 #include "run/run_state.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/formats/released.h"
@@ -95,6 +96,26 @@ TEST_SUITE("released files") {
       CHECK(base::read_or_empty(file).starts_with(text));
       CHECK(fold_journal(file).failure.evidence == run::Evidence::exited);
     }
+  }
+
+  TEST_CASE("a released run that paused with provisions still has them, and removes them") {
+    const auto state = fold_journal(released::path_of("5b76a173", "paused-scaled.jsonl"));
+    CHECK(state.scaled.size() == 2);
+    CHECK(state.has_temp_node());
+    const auto& next = *state.remaining_steps().front();
+    CHECK(next.changes_member());
+    const auto demand = run::demand_of(state, {.next = &next});
+    CHECK(demand.temp_node.need == run::Need::wanted);
+    REQUIRE(demand.extra_replicas.declaration != nullptr);
+    CHECK(state.provided.contains(demand.extra_replicas.declaration->id));
+    CHECK(state.undo == std::vector<std::string>{"remove-temp-node", "restore-replicas"});
+
+    const auto document = released::read_json("5b76a173", "run-record.json");
+    CHECK(run::check_record_format(document["format"]));
+    const auto record = run::record_from_json(document["record"]);
+    REQUIRE(record);
+    CHECK(find_loss(document["record"], to_json(*record)) == std::string());
+    CHECK(record->scaled.size() == 2);
   }
 
   TEST_CASE("an ending of format 3 lists all streams unless a server was faulty") {
