@@ -188,9 +188,9 @@ Choices choices_in_hop(const RunState& state) {
   if (!is_finished || is_worth_repeating(state)) {
     choices.emplace_back(continue_label(state), continue_args);
     // A run pauses with Reason::findings only if a rollback was refused.
-    offer_acceptance(choices,
-                     state.reason == Reason::findings ? Arguments{"rollback", run} : continue_args,
-                     state.ending.risks);
+    const bool is_of_rollback = !is_finished && state.reason == Reason::findings;
+    offer_acceptance(
+        choices, is_of_rollback ? Arguments{"rollback", run} : continue_args, state.ending.risks);
     if (is_locked)
       choices.emplace_back("If the other run has died",
                            append_arguments(continue_args, {"--take-over"}));

@@ -279,3 +279,15 @@ TEST_SUITE("run: ways out") {
     }
   }
 }
+
+TEST_CASE("a risk that has ended a run is accepted by repeating its command") {
+  run::RunState state;
+  state.run = "20260101-demo";
+  state.arguments = {"repair", "plan.yaml"};
+  state.steps.list = {{"cluster/repair-streams", "repair-streams", ""}};
+  state.phase = run::Phase::finished;
+  state.reason = Reason::findings;
+  state.ending.risks = {"repair-drops-messages"};
+  CHECK(run::recovery_options(state).at(1).command ==
+        "natsctl repair plan.yaml --accept repair-drops-messages");
+}
