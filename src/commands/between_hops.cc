@@ -65,8 +65,10 @@ base::nanoseconds time_left_to_settle(Session& session, const run::RunState& las
   return left;
 }
 
-// `wait` is the time that must pass before the next hop. A rollback has come too late for the last
-// hop, and needs the checks of an idle run, so it only pauses the path.
+}  // namespace
+
+// A rollback has come too late for the last hop, and needs the checks of an idle run, so it only
+// pauses the path.
 std::optional<PathStop> find_reason_to_stop(const Settings& settings,
                                             const RunOptions& options,
                                             base::nanoseconds wait) {
@@ -81,8 +83,6 @@ std::optional<PathStop> find_reason_to_stop(const Settings& settings,
                     "the deadline leaves no time for the next hop"};
   return std::nullopt;
 }
-
-}  // namespace
 
 PathStop interrupted_path() {
   return {{run::Reason::interrupted}, "interrupted between two hops"};

@@ -18,6 +18,11 @@ struct PathStop {
 
 PathStop interrupted_path();  // by a signal
 
+// Returns the request, signal or deadline that keeps the next hop from beginning after `wait`.
+std::optional<PathStop> find_reason_to_stop(const Settings& settings,
+                                            const RunOptions& options,
+                                            base::nanoseconds wait = {});
+
 // Takes the lock of the run's path. Fails with ErrorCode::refused if another process holds it.
 base::Result<HeldPath> hold_path(const Settings& settings, const std::string& run);
 

@@ -210,7 +210,7 @@ std::optional<PlanSource> find_new_undo_run(const Settings& settings,
 }
 
 // Each rollback of a path undoes one hop: the last one that is still in effect.
-const run::RunState& find_hop_to_roll_back(const run::RunState& state) {
+run::RunState find_hop_to_roll_back(const run::RunState& state) {
   const auto* reached = run::last_reached_hop(state);
   const bool has_no_effect = state.phase == run::Phase::finished && state.undo.empty() &&
                              run::assess_rollback(state, {}) == run::Rollback::nothing_to_undo;

@@ -39,6 +39,7 @@
 #include "playbook/temp_node_choice.h"
 #include "release/complete_releases.h"
 #include "rules/catalog.h"
+#include "run/history_entry.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -360,7 +361,9 @@ void add_findings_of_rest(Review& review,
                           const Session& session,
                           const playbook::Playbook& playbook,
                           const plan::ClusterView& view) {
-  if (servers_left_behind(review).empty()) return;
+  // A rollback leaves out the servers that the change has not touched, and has no later part.
+  if (session.settings.command == run::kRollbackCommand || servers_left_behind(review).empty())
+    return;
   auto whole = review;
   whole.plan.only.clear();
   check_steps(whole, session, playbook, view);

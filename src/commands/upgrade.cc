@@ -121,9 +121,9 @@ findings::Findings suspect_target(const Session& session,
   return {actions::temp_node_crash(release->version, "exited")};
 }
 
-// A run, or the exit code if it was not started. Only a later hop of a path yields findings: those that
-// block it, or none if there is nothing to do.
-using Hop = std::variant<RunSummary, int, findings::Findings>;
+// A run, or the exit code if it was not started. Only a later hop of a path yields findings (those that
+// block it, or none if there is nothing to do), or a PathStop if the user stopped it during its checks.
+using Hop = std::variant<RunSummary, int, findings::Findings, PathStop>;
 
 // Returns the exit code if this process cannot start a run; otherwise 0.
 int verify_start(const Session& session, const RunOptions& options) {
@@ -184,17 +184,21 @@ struct PromptOptions {
   std::string resumed_by = {};      // who continues a path that has stopped between two hops
 };
 
-// Returns the findings with which a later hop ends without a question, for the result of its path.
-std::optional<findings::Findings> end_hop_without_question(const Session& session,
-                                                           const Review& review,
-                                                           const PromptOptions& prompt) {
+// Returns the findings or the stop with which a later hop ends before it begins.
+std::optional<Hop> end_hop_without_question(const Session& session,
+                                            const Review& review,
+                                            const PromptOptions& prompt,
+                                            const RunOptions& options) {
+  if (!options.path) return std::nullopt;
   if (!base::check_canceled()) return std::nullopt;  // the review is incomplete
+  // A request may have arrived during the checks.
+  if (auto stop = find_reason_to_stop(session.settings, options)) return *std::move(stop);
   auto open = findings::blocking(review.findings, review.plan.policy.accept);
   const bool can_accept = !prompt.yes && session.settings.output == output::Output::text &&
                           output::can_ask() && !review.has_error();
   const bool ends =
       open.empty() ? operation_for(review).describe_idle(session, review).has_value() : !can_accept;
-  return ends ? std::optional(std::move(open)) : std::nullopt;
+  return ends ? std::optional<Hop>(std::move(open)) : std::nullopt;
 }
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
@@ -320,8 +324,8 @@ Hop run_next_hop(Session& session, PromptOptions prompt, RunOptions options) {
         finding.remedy = prompt.network_advice;
     }
     findings::append(review.findings, prompt.inherited);
-    if (auto open = options.path ? end_hop_without_question(session, review, prompt) : std::nullopt)
-      return *std::move(open);
+    if (auto end = end_hop_without_question(session, review, prompt, options))
+      return *std::move(end);
     if (const auto exit_code = end_without_question(session, review)) return *exit_code;
     const auto reviewed_at = session.clock->now();
 
@@ -383,6 +387,7 @@ std::optional<PathStop> find_stop_after(const Hop& hop,
     return PathStop{{.reason = run::Reason::hop_refused, .risks = std::move(risks)},
                     fmt::format("cannot continue to {}: {}", target, cause)};
   };
+  if (const auto* stop = std::get_if<PathStop>(&hop)) return *stop;
   if (const auto* open = std::get_if<findings::Findings>(&hop)) {
     const auto passed = findings::refusal(*open, {});
     if (passed) return PathStop{{run::Reason::succeeded}, "every server already runs " + target};

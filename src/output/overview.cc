@@ -521,7 +521,7 @@ std::string overview_of_rollback(const plan::Plan& plan,
                              : base::first_few(staying, kMaxOrderedNodes) + ", already on " +
                                    state.release + " before this run",
              terminal) +
-         interrupted + row("run", state.run, terminal);
+         interrupted + row("run", run::path_id_of(state.run), terminal);
 }
 
 }  // namespace output

@@ -10,6 +10,7 @@
 #include "playbook/compiler.h"
 #include "playbook/operation_type.h"
 #include "playbook/turn.h"
+#include "run/provisions/leftovers.h"
 
 #include <algorithm>
 #include <chrono>
@@ -137,10 +138,12 @@ Result<WaitResult> wait_for_approval(Execution& run, const std::string& done, co
   // Take a fresh sample for the prompt: the last step may have moved leaders and clients.
   TRY(run.recorder.record(
       {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
-  TRY(run.recorder.record({.step = next.id,
-                           .node = done,
-                           .text = approval_question(done, run),
-                           .data = ApprovalRequested{}}));
+  const auto impact = describe_lasting_impact(run);
+  TRY(run.recorder.record(
+      {.step = next.id,
+       .node = done,
+       .text = impact + (impact.empty() ? "" : " ") + approval_question(done, run),
+       .data = ApprovalRequested{}}));
   const auto question = run.state().question->seq;
   const auto is_approved = [&]() -> Result<bool> {
     const auto given = run.options.pending_approval(question);

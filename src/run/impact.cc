@@ -235,8 +235,10 @@ Lines describe_possible_impact(const RunState& state, const Stop& evidence) {
 // Describes the impact that no fault explains.
 Lines describe_other_impact(const RunState& state, const Stop& evidence) {
   const auto reason = evidence.reason;
+  // By now, a pause may have undone all that the run had changed.
   const bool has_failed =
-      changed_the_cluster(state) &&
+      (changed_the_cluster(state) ||
+       (reason == Reason::step_failed && !state.ever_touched.empty())) &&
       (reason == Reason::step_failed || reason == Reason::recovery_failed ||
        reason == Reason::clients_missing || reason == Reason::application_errors);
   if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;

@@ -252,6 +252,8 @@ struct Transition {
   void operator()(const RequestReceived& received) const {
     if (received.request == ControlRequest::pause) return;  // RunPaused follows
     add_person(state.operators, received.by);
+    // A later hop may have restarted the servers that this one has last seen.
+    if (state.phase == Phase::finished && !state.path.next_releases.empty()) state.servers.clear();
     end_waiting();
     state.request = received.request;
     state.request_is_from_elsewhere = received.from_elsewhere;

@@ -613,6 +613,7 @@ TEST_SUITE("reconciler") {
   TEST_CASE_FIXTURE(
       ManagedSet,
       "reconciler: an eviction is prepared after a failed rollout, which is not continued") {
+    annotations.set("natsctl/accept", "eviction-changes-version");
     change_template();
     leave_record("nats-2/wait");
     end_run(run::Reason::step_failed);
@@ -626,7 +627,8 @@ TEST_SUITE("reconciler") {
       CHECK(runs.size() == 1);
       step(1min);
     }
-    CHECK((runs.at(1).has("nats-1") && runs.at(1).has("--accept=unfinished-run:run-1")));
+    CHECK(runs.at(1).has("nats-1"));
+    CHECK(runs.at(1).has("--accept=eviction-changes-version,unfinished-run:run-1"));
     runs.back().output = {.member = "nats-1", .is_ready_for_eviction = true};
     step();
     CHECK(evict("uid-1"));

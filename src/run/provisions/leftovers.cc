@@ -93,6 +93,10 @@ std::string describe_temp_node(const Execution& run, const Outcome& outcome) {
 
 }  // namespace
 
+std::string describe_lasting_impact(const Execution& run) {
+  return describe_scaled_groups(run, Outcome::paused(Reason::paused, {}));
+}
+
 std::vector<std::string> clean_up_provisions(Execution& run, const Outcome& outcome) {
   return {describe_scaled_groups(run, outcome),
           outcome.is_final ? remove_temp_node_files(run) : "",

@@ -19,6 +19,7 @@ run::RunState stopped_run(run::Phase phase) {
   run::RunState state;
   state.run = "r1";
   state.phase = phase;
+  if (phase == run::Phase::paused) state.reason = Reason::paused;
   state.message = "it is so";
   playbook::Step stop{.id = "A/move-clients", .action = "move-clients", .node = "A"};
   state.steps.list = {stop};

@@ -92,9 +92,9 @@ TEST_CASE("the page of a failed upgrade shows the node, its recovery and the nex
   CHECK(data["nodes"].items().at(0)["label"].text() == "failed, recovered");
   CHECK(has_part(each(data["summary"], "text").at(0), "No application impact seen"));
   CHECK(has_part(data["cause"].text(), "node-healthy stayed shut"));
-  CHECK(each(data["nodes"], "state") == Texts{"failed", "pending", "done"});
+  CHECK(each(data["nodes"], "state") == Texts{"failed", "pending", "pending"});
   CHECK(each(data["groups"], "title") ==
-        Texts{"Preparation", "A", "A: recovery", "B", "Completion"});
+        Texts{"Preparation", "A", "A: recovery", "Cleanup", "B", "Completion"});
   CHECK(has_part(each(data["commands"], "command").at(0), "natsctl resume"));
   CHECK(data["charts"]["restarts"].items().at(0)["failed"].boolean());
 
@@ -104,7 +104,7 @@ TEST_CASE("the page of a failed upgrade shows the node, its recovery and the nex
   CHECK(resumed["status"].text() == "succeeded");
   CHECK(resumed["cause"].text().empty());
   CHECK(has_part(each(resumed["summary"], "text").back(), "UTC, step A/restart-node failed: "));
-  CHECK(each(resumed["groups"], "state") == Texts(5, "done"));
+  CHECK(each(resumed["groups"], "state") == Texts(7, "done"));
 }
 
 TEST_CASE("the page of a rollback shows which nodes were rolled back") {

@@ -25,7 +25,8 @@ e2e::TestbedOptions two_patch_releases() {
   options.from = releases.front();
   options.to = releases.back();
   options.jetstream = true;
-  options.accepted = {"defective-release"};
+  // The test of the target would be the same in each of these runs.
+  options.accepted = {"defective-release", "target-differs", "target-crashed"};
   return options;
 }
 
