@@ -2,6 +2,7 @@
 #include "commands/partial_upgrade.h"
 
 #include "base/first_few.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "output/overview.h"
 #include "plan/pod_order.h"
@@ -74,7 +75,7 @@ std::optional<findings::Finding> check_pod_can_stay(const Review& review, const 
   return kCannotUpgradePart.at(
       name,
       "Kubernetes can keep only the lowest-numbered Pods on an earlier version.",
-      fmt::format("Begin with --only {}.", base::join(pods, ",")));
+      fmt::format("Begin with --only {}.", base::shell_word(base::join(pods, ","))));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "tests/scenario/simulation/scenario.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 namespace {
 
