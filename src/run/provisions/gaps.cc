@@ -7,6 +7,7 @@
 #include "plan/temp_node.h"
 #include "platform/fact_cache.h"
 #include "playbook/playbook.h"
+#include "run/execution.h"
 
 #include <algorithm>
 
@@ -88,12 +89,16 @@ bool is_whole(const RunnerContext& context) {
 bool can_remove(const RunnerContext& context,
                 const RunState& state,
                 const Step& removal,
-                Occasion::Kind kind) {
+                const Occasion& occasion) {
+  const auto kind = occasion.kind;
   const bool is_of_node = removal.provision() == playbook::kRemoveTempNode;
   // That node outlives the run (commands/monitoring_proxy.h).
   if (is_of_node && plan::is_watched_through_temp_node(context.plan)) return false;
   if (kind == Occasion::Kind::end) return true;
-  if (state.attempted_removals.contains(removal.provision())) return false;
+  // An attempt that Ctrl-C has cut short has not failed.
+  const bool is_interrupted =
+      occasion.outcome != nullptr && occasion.outcome->reason == Reason::interrupted;
+  if (state.attempted_removals.contains(removal.provision()) && !is_interrupted) return false;
   // No pause is safe while a repair has left a stream with one replica.
   if (!is_of_node && actions::has_shrunk(state.scaled)) return true;
   if (kind != Occasion::Kind::step && !is_whole(context)) return false;
@@ -121,7 +126,7 @@ std::vector<Step> find_gaps(RunnerContext& context,
     const auto& demand =
         removal.provision() == playbook::kRemoveTempNode ? temp_node : extra_replicas;
     if (removal.releases() && demand.need == Need::unwanted &&
-        can_remove(context, state, removal, occasion.kind))
+        can_remove(context, state, removal, occasion))
       gaps.push_back(removal);
   }
   return gaps;
