@@ -26,7 +26,7 @@ std::optional<PathStop> find_reason_to_stop(const Settings& settings,
 // Takes the lock of the run's path. Fails with ErrorCode::refused if another process holds it.
 base::Result<HeldPath> hold_path(const Settings& settings, const std::string& run);
 
-// Records that the path goes on to `next`, and waits until the servers are ready for that. `by` is the
+// Records that the path continues to `next`, and waits until the servers are ready for that. `by` is the
 // operator who has resumed it, if any. A signal, a request or the deadline stops the wait.
 std::optional<PathStop> wait_for_next_hop(Session& next,
                                           const run::RunState& reached,

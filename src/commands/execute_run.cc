@@ -350,7 +350,7 @@ Result<run::Outcome> run_with_watchers(run::Runner& runner,
   return start(runner);
 }
 
-// Releases the locks, except that of a path that goes on. Its requests then remain pending.
+// Releases the locks, except that of a continuing path. Its requests then remain pending.
 void release_run(ActiveRun& active_run, const run::RunState& state, bool has_ended_hop) {
   const auto& store = active_run.store;
   // An earlier natsctl has stored the rest of the path only as a plan.

@@ -24,7 +24,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
                                                const plan::Plan& plan,
                                                const StoredTarget& target);
 
-// Returns the whole path of the previous run, if that is between two hops and can go on.
+// Returns the whole path of the previous run, if that is between two hops and can continue.
 std::optional<run::RunState> find_open_path(const Session& session);
 
 // Marks a run as finished and taken over by `successor`, so that `natsctl runs` shows the takeover.

@@ -17,7 +17,7 @@ bool write_report(const run::RunStore& store,
                   const std::string& additional_file,
                   const std::vector<run::Event>& fallback);
 
-// Ends the summary in the terminal with the report's path and the commands that lead on.
+// Ends the summary in the terminal with the report's path and the commands to run next.
 void print_next_steps(const Settings& settings, const run::RunState& state, bool has_report);
 
 }  // namespace commands

@@ -30,7 +30,7 @@ struct UpgradeResult {
 // is reached.
 UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options);
 
-// Returns whether the run is between two hops and can go on: it has reached an intermediate version,
+// Returns whether the run is between two hops and can continue: it has reached an intermediate version,
 // has not been aborted, and no later run has changed the same servers.
 bool has_next_hop(const Settings& settings, const run::RunState& state);
 
