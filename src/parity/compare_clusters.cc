@@ -69,6 +69,7 @@ class ClusterComparison {
             request.usage,
             rules::catalog().milestone_at(version_of(request.releases.running)).api_level)) {
     for (const auto& operation : operations_) {
+      if (!request.only.empty() && !std::ranges::contains(request.only, operation.name)) continue;
       const auto baseline = std::make_shared<Baseline>();
       for (bool is_first = true; auto& layout : layouts_of(operation.spread, request.usage))
         jobs_.push_back({&operation, std::move(layout), baseline, std::exchange(is_first, false)});
@@ -76,8 +77,25 @@ class ClusterComparison {
   }
 
   Report run() {
-    if (!wait_for_both("startup", wait_for_routes, kStartTimeout)) return std::move(report_);
-    report_.target_varz = fetch_target_varz();
+    if (wait_for_both("startup", wait_for_routes, kStartTimeout)) {
+      report_.target_varz = fetch_target_varz();
+      run_all_jobs();
+    } else if (!clusters_[0]->dial(0, Listener::clients)) {
+      return std::move(report_);  // new servers would be unreachable too
+    }
+    for (const auto& job : jobs_)
+      add_to_report(job);
+    report_.compared = static_cast<std::size_t>(std::ranges::count_if(jobs_, [&](const Job& job) {
+      return job.verdict == Verdict::same &&
+             !std::ranges::contains(report_.undecided, job.operation->name);
+    }));
+    return std::move(report_);
+  }
+
+ private:
+  using WaitFor = base::Result<void> (*)(const TestCluster&, base::nanoseconds);
+
+  void run_all_jobs() {
     bool has_jetstream = false;
     {
       // The core operations run during the election.
@@ -87,13 +105,7 @@ class ClusterComparison {
       run_jobs(false);
     }
     if (has_jetstream) run_jobs(true);
-    for (const auto& job : jobs_)
-      add_to_report(job);
-    return std::move(report_);
   }
-
- private:
-  using WaitFor = base::Result<void> (*)(const TestCluster&, base::nanoseconds);
 
   bool wait_for_both(const char* name, WaitFor wait, base::nanoseconds timeout) {
     const auto ready = base::map_concurrently(
@@ -226,9 +238,8 @@ class ClusterComparison {
     const auto add_once = [&](std::vector<std::string>& names) {
       if (!std::ranges::contains(names, name)) names.push_back(name);
     };
-    if (job.verdict == Verdict::same) {
-      ++report_.compared;
-    } else if (job.verdict == Verdict::unsupported) {
+    if (job.verdict == Verdict::same) return;
+    if (job.verdict == Verdict::unsupported) {
       add_once(report_.unsupported);
     } else if (job.verdict != Verdict::different) {
       add_once(report_.undecided);

@@ -16,14 +16,15 @@ struct Request {
   Usage usage;
   std::vector<std::string> accepted = {};  // operations whose differences do not end the test early
   std::vector<std::string> suspects = {};  // if there are any, only their differences end it early
+  std::vector<std::string> only = {};      // if there are any, the other operations are left out
 };
 
 struct Report {
-  std::size_t compared = 0;  // runs of operations that had the same results
+  std::size_t compared = 0;  // runs with the same results, of operations that are not undecided
   // At most one for each operation, the most basic first. The test ends after a few.
   std::vector<Difference> differences = {};
   std::vector<std::string> unsupported = {};  // not in the running version
-  std::vector<std::string> undecided = {};    // operations that could not be compared
+  std::vector<std::string> undecided = {};    // operations for which new servers may give a result
   std::string crash = {};                     // how a server exited because of the target
   std::string obstacle = {};                  // why nothing was tested
   base::Json target_varz = {};                // of a test server, whose config sets no feature flag

@@ -110,6 +110,34 @@ Report test_on_new_servers(platform::TestServers& servers, const Request& reques
   return attempt_test(servers, request).report;  // the target has failed only once so far
 }
 
+bool stops_run(const Report& report, const Request& request) {
+  return !report.crash.empty() || std::ranges::any_of(report.differences, [&](const auto& one) {
+    return !std::ranges::contains(request.accepted, one.operation);
+  });
+}
+
+// On a host that is short of CPU, the servers can miss their election, or expire before the last
+// operation. New ones run what is left, for as long as that yields results.
+Report test_all_operations(platform::TestServers& servers, Request request) {
+  constexpr int kMaxSets = 4;  // of servers
+  auto report = test_on_new_servers(servers, request);
+  for (int set = 2; set <= kMaxSets; ++set) {
+    if (report.undecided.empty() || stops_run(report, request) || !base::check_canceled()) break;
+    request.only = report.undecided;
+    auto rest = test_on_new_servers(servers, request);
+    if (rest.compared == 0 && rest.differences.empty() && rest.crash.empty()) break;
+
+    rest.compared += report.compared;
+    rest.unsupported.append_range(report.unsupported);
+    for (auto& earlier : report.differences) {
+      if (!std::ranges::contains(rest.differences, earlier.operation, &Difference::operation))
+        rest.differences.push_back(std::move(earlier));
+    }
+    report = std::move(rest);
+  }
+  return report;
+}
+
 bool has_result(const Report& report, const Difference& earlier) {
   return report.obstacle.empty() && !std::ranges::contains(report.undecided, earlier.operation);
 }
@@ -137,18 +165,13 @@ bool is_target_risk(const std::string& risk) {
 // row. A difference therefore has to recur on new servers. It also stands if those give no result.
 Report test_target(platform::TestServers& servers, const Request& request) {
   constexpr int kMaxRounds = 3;
-  const auto is_accepted = [&](const Difference& one) {
-    return std::ranges::contains(request.accepted, one.operation);
-  };
   auto repeated = request;
   std::vector<Difference> unrefuted;
   for (int round = 1;; ++round) {
-    auto report = test_on_new_servers(servers, repeated);
+    auto report = test_all_operations(servers, repeated);
     std::erase_if(unrefuted, [&](const Difference& one) { return has_result(report, one); });
     const auto first_seen = take_first_seen(report.differences, repeated);
-    if (!report.crash.empty() || !std::ranges::all_of(report.differences, is_accepted) ||
-        (first_seen.empty() && unrefuted.empty()))
-      return report;
+    if (stops_run(report, request) || (first_seen.empty() && unrefuted.empty())) return report;
 
     const auto names = first_seen | std::views::transform(&Difference::operation);
     if (round == kMaxRounds || !base::check_canceled()) {

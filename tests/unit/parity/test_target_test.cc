@@ -31,7 +31,7 @@ class EditedServers final : public platform::TestServers {
     before_start(++starts);
     auto edited = servers;
     for (auto& server : edited) {
-      if (!server.runs_target || from.empty()) continue;
+      if (!(server.runs_target || edits_all) || from.empty()) continue;
       REQUIRE(server.config.contains(from));
       server.config = base::replace_all(server.config, from, to);
     }
@@ -40,6 +40,7 @@ class EditedServers final : public platform::TestServers {
 
   base::Result<base::Descriptor> dial(int port) override {
     last_port = port;
+    if (!is_reachable) return base::Error(base::ErrorCode::refused, "forwarding is prohibited");
     return servers_->dial(port);
   }
 
@@ -52,6 +53,8 @@ class EditedServers final : public platform::TestServers {
   const platform::TestReleases releases;
   std::string from;
   std::string to;
+  bool edits_all = false;  // also those that run the other version
+  bool is_reachable = true;
   std::function<void(int)> before_start = [](int) {};  // gets the number of the start, from 1
   int starts = 0;
   std::atomic<int> last_port = 0;
@@ -140,6 +143,46 @@ TEST_SUITE("parity: test of the target") {
     const auto report = servers.test({});
     CHECK(std::ranges::equal(report.differences, expected, {}, &parity::Difference::operation));
     CHECK(servers.starts > 1);
+  }
+
+  TEST_CASE("new servers run the operations for which the first ones gave no result") {
+    EditedServers servers(Release::broker(), Release::broker_next());
+    const auto healthy = servers.test({});
+    REQUIRE(std::exchange(servers.starts, 0) == 1);
+
+    servers.edits_all = true;
+    servers.to = "user: somebody,";
+    SUBCASE("one operation fails") {
+      servers.from = "user: limited,";
+    }
+    SUBCASE("they never become ready") {
+      servers.from = "user: device,";
+    }
+    servers.before_start = [&](int start) {
+      if (start > 1) servers.from.clear();
+    };
+    const auto report = servers.test({});
+    CHECK(findings_text(report, servers.releases) == "");
+    CHECK(report.compared == healthy.compared);
+    CHECK(servers.starts == 2);
+  }
+
+  TEST_CASE("the test gives up if new servers do not help") {
+    EditedServers servers(Release::broker(), Release::broker_next());
+    int expected_starts = 1;
+    SUBCASE("they cannot be reached") {
+      servers.is_reachable = false;
+    }
+    SUBCASE("an operation fails on all of them") {
+      servers.edits_all = true;
+      servers.from = "user: limited,";
+      servers.to = "user: somebody,";
+      expected_starts = 2;
+    }
+    const auto found = parity::findings_of(servers.test({}), servers.releases);
+    REQUIRE(found.size() == 1);
+    CHECK(found.front().id == "not-checked");
+    CHECK(servers.starts == expected_starts);
   }
 
   TEST_CASE("a target that exits is a crash, unless it blames its host") {
