@@ -33,4 +33,9 @@ std::string find_obstacle_of_mix(const Snapshot& now, const rules::Versions& lat
   return rules::find_scaling_obstacle({.running = versions, .is_amid_rollout = true});
 }
 
+// Seen with 2.14.11 and 2.15.4, under a meta leader on 2.15.
+bool may_scaling_hang(const Snapshot& now) {
+  return rules::Behavior("scales-by-desired-state").divides(scaling_in(now).running);
+}
+
 }  // namespace cluster

@@ -23,4 +23,7 @@ rules::Scaling scaling_of(const RaftGroupView& group,
 // current versions and `later`. Empty if they can, or if those are all the same.
 std::string find_obstacle_of_mix(const Snapshot& now, const rules::Versions& later = {});
 
+// Returns whether a change of a replica count may not finish until the servers run the same version.
+bool may_scaling_hang(const Snapshot& now);
+
 }  // namespace cluster

@@ -88,8 +88,8 @@ Demand demand_of(const RunState& state, const Occasion& occasion) {
               extra_replicas_before(state, *occasion.next)};
     case Occasion::Kind::wait:  // natsctl keeps observing the cluster through the temporary node
       return {.extra_replicas = kUnwanted};
-    case Occasion::Kind::
-        pause:  // the controller pauses an eviction so that the next one takes over
+    case Occasion::Kind::pause:
+      // The controller pauses an eviction so that the next one takes over.
       if (state.playbook == playbook::kEviction || !pauses_at_rest(state, *occasion.outcome))
         return {};
       break;

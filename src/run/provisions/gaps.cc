@@ -94,13 +94,16 @@ bool can_remove(const RunnerContext& context,
   const bool is_of_node = removal.provision() == playbook::kRemoveTempNode;
   // That node outlives the run (commands/monitoring_proxy.h).
   if (is_of_node && plan::is_watched_through_temp_node(context.plan)) return false;
-  if (kind == Occasion::Kind::end) return true;
+  // No stop is safe while a repair has left a stream with one replica.
+  const bool is_urgent = !is_of_node && actions::has_shrunk(state.scaled);
+  if (kind == Occasion::Kind::end)
+    return is_of_node || is_urgent || state.scaled.empty() ||
+           !cluster::may_scaling_hang(context.poller.cached());
   // An attempt that Ctrl-C has cut short has not failed.
   const bool is_interrupted =
       occasion.outcome != nullptr && occasion.outcome->reason == Reason::interrupted;
   if (state.attempted_removals.contains(removal.provision()) && !is_interrupted) return false;
-  // No pause is safe while a repair has left a stream with one replica.
-  if (!is_of_node && actions::has_shrunk(state.scaled)) return true;
+  if (is_urgent) return true;
   if (kind != Occasion::Kind::step && !is_whole(context)) return false;
   // A resumed run could not add the replicas again.
   return is_of_node || state.scaled.empty() ||

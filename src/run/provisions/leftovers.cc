@@ -31,9 +31,10 @@ std::string describe_scaled_groups(const Execution& run, const Outcome& outcome)
 
   const auto remain = "Additional replicas remain for " + names;
   if (outcome.reason == Reason::replicas_kept) return remain + ". Do not remove them by hand.";
-  const auto obstacle = cluster::find_obstacle_of_mix(run.context.poller.cached());
+  const auto now = run.context.poller.cached();
+  const auto obstacle = cluster::find_obstacle_of_mix(now);
   const bool is_partial = outcome.reason == Reason::succeeded && !run.context.plan.only.empty();
-  if (!outcome.is_final || (is_partial && !obstacle.empty()))
+  if (!outcome.is_final || (is_partial && !obstacle.empty()) || cluster::may_scaling_hang(now))
     return fmt::format(
         "{} until {}. Meanwhile, a request to create such a stream again fails (error 10058).",
         remain,
