@@ -88,6 +88,13 @@ PathStop interrupted_path() {
   return {{run::Reason::interrupted}, "interrupted between two hops"};
 }
 
+PathStop refused_hop(const std::string& target,
+                     const std::string& cause,
+                     std::vector<std::string> risks) {
+  return {{.reason = run::Reason::hop_refused, .risks = std::move(risks)},
+          fmt::format("cannot continue to {}: {}", target, cause)};
+}
+
 base::Result<HeldPath> hold_path(const Settings& settings, const std::string& run) {
   auto lock = settings.store().lock_path(
       run, fmt::format("natsctl {}, process {}", settings.command, ::getpid()));

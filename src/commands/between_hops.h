@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 // Leads a run through the time between two hops (run/path.h), in which no runner exists. It journals
 // and shows what happens there, as a runner's events are. Requires RunOptions::path.
@@ -17,6 +18,11 @@ struct PathStop {
 };
 
 PathStop interrupted_path();  // by a signal
+
+// Of a path whose hop to `target` cannot begin, or could if the operator accepted `risks`.
+PathStop refused_hop(const std::string& target,
+                     const std::string& cause,
+                     std::vector<std::string> risks = {});
 
 // Returns the request, signal or deadline that keeps the next hop from beginning after `wait`.
 std::optional<PathStop> find_reason_to_stop(const Settings& settings,

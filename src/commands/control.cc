@@ -9,6 +9,7 @@
 #include "commands/between_hops.h"
 #include "commands/check.h"
 #include "commands/execute_run.h"
+#include "commands/follow_path.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
 #include "commands/review.h"

@@ -30,16 +30,4 @@ struct UpgradeResult {
 // is reached.
 UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options);
 
-// Returns whether the run is between two hops and can continue: it has reached an intermediate version,
-// has not been aborted, and no later run has changed the same servers.
-bool has_next_hop(const Settings& settings, const run::RunState& state);
-
-// Continues an upgrade after the run `last`, with one hop for each remaining version, without
-// prompting again. The preflight checks are repeated before each hop, and a new risk stops the
-// upgrade. Returns the exit code.
-int follow_path(const Settings& settings, RunSummary last, RunOptions options);
-
-// Like follow_path(), for a run that has_next_hop() and that no process is executing.
-int resume_path(const Settings& settings, const std::string& run, const RunOptions& options);
-
 }  // namespace commands
