@@ -5,6 +5,7 @@
 #include "checks/feature_flags.h"
 #include "config/read_config.h"
 #include "findings/acceptances.h"
+#include "findings/not_checked.h"
 #include "nats/version.h"
 #include "parity/test_target.h"
 
@@ -51,6 +52,16 @@ std::vector<std::string> accepted_operations(const findings::Acceptances& accept
     if (entry.starts_with(prefix)) names.push_back(entry.substr(prefix.size()));
   }
   return names;
+}
+
+// No step of a member finishes before the test has ended, and a note says if that was incomplete.
+bool has_passed_before(const Context& context, const std::set<std::string>& done) {
+  const auto is_done = [&](const playbook::Step& step) {
+    return step.is_of_member() && done.contains(step.id);
+  };
+  const auto notes = findings::with_id(*context.found, findings::kNotChecked.id);
+  return std::ranges::any_of(context.steps->list, is_done) &&
+         !std::ranges::contains(notes, "", &findings::Finding::subject);
 }
 
 // Notes the feature flags that change with the target, and returns what that would break.
@@ -120,7 +131,7 @@ void TargetTest::start(const Context& context, const playbook::Step& staging) {
   });
 }
 
-base::Result<void> TargetTest::guard(Context& context) {
+base::Result<void> TargetTest::guard(Context& context, const std::set<std::string>& done) {
   if (context.steps == nullptr || context.step.is_undo()) return {};
   const auto& steps = context.steps->list;
   const auto staging = std::ranges::find_if(steps, [](const playbook::Step& step) {
@@ -128,7 +139,8 @@ base::Result<void> TargetTest::guard(Context& context) {
   });
   const auto current = std::ranges::find(steps, context.step.id, &playbook::Step::id);
   if (current == steps.end() || current <= staging) return {};
-  if (!std::exchange(has_begun_, true)) start(context, *staging);
+  if (!std::exchange(has_begun_, true) && !has_passed_before(context, done))
+    start(context, *staging);
   if (!progress_ || !context.step.is_of_member()) return {};
 
   const auto& [running, target] = progress_->releases;

@@ -4,6 +4,8 @@
 #include "actions/action.h"
 
 #include <memory>
+#include <set>
+#include <string>
 
 namespace actions {
 
@@ -17,7 +19,8 @@ class TargetTest {
 
   // Call this before each step, until the run has changed a member. Waits for the result if the step
   // belongs to a member's turn, and fails if that has a risk that the operator has not accepted.
-  base::Result<void> guard(Context& context);
+  // `done` has the IDs of the finished steps. A resumed run does not repeat a test that has passed.
+  base::Result<void> guard(Context& context, const std::set<std::string>& done);
 
  private:
   struct Progress;

@@ -110,7 +110,7 @@ bool has_changed_member(const RunState& state) {
 Result<void> check_target(actions::TargetTest* test,
                           actions::Context& context,
                           const RunState& state) {
-  if (test != nullptr && !has_changed_member(state)) TRY(test->guard(context));
+  if (test != nullptr && !has_changed_member(state)) TRY(test->guard(context, state.done));
   const auto& step = context.step;
   if (!step.is_of_member() || step.is_undo() || state.phase_of(step.node) > NodePhase::preparing)
     return {};

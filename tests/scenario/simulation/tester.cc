@@ -10,6 +10,7 @@ parity::Report Tester::test(platform::Executor& executor, const parity::Request&
   const auto file = executor.binary_path(request.releases.target);
   if (!file) return {};
   const auto defect = Binary::read(*file).defect;
+  if (defect == "none") return {.compared = 20};
   if (defect == "untestable") return {.obstacle = "mkdir: No space left on device"};
   if (defect == "crashes-in-test") return {.crash = "exit code 2: panic: index out of range"};
   if (defect != "differs-in-test") return {};
