@@ -7,6 +7,7 @@
 #include "actions/repair_streams.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "checks/check_rescue.h"
 #include "cluster/affected_groups.h"
 #include "cluster/io/orphaned_streams.h"
 #include "cluster/offline_peers.h"
@@ -17,7 +18,7 @@
 #include <fmt/core.h>
 
 // remove-peers: removes permanently lost servers from the JetStream meta group, which then places
-// their replicas on other servers.
+// their replicas on other servers. If the group has lost its quorum, lowers that first.
 // Source: nats-server server/jetstream_api.go, jsLeaderServerRemoveRequest.
 namespace actions {
 
@@ -89,7 +90,32 @@ Result<void> wait_for_new_replicas(Context& context) {
   });
 }
 
+// The run may have waited since its checks, so they are repeated. They also fail if the quorum was
+// lost only after the operator had confirmed the repair.
+Result<void> restore_meta_quorum(Context& context) {
+  const auto now = TRY(poll_all_streams(context));
+  const auto groups = cluster::find_lost_quorums(now);
+  if (groups.empty()) return {};
+  const playbook::Steps steps{.list = {context.step}};
+  const checks::Input input{.phase = checks::CheckPhase::before_repair,
+                            .plan = context.plan,
+                            .steps = steps,
+                            .release_change = playbook::ReleaseChange::none,
+                            .nodes = {},
+                            .now = now,
+                            .before = context.before,
+                            .configs = {},
+                            .hosts = {},
+                            .executors = context.executors,
+                            .poller = &context.poller};
+  TRY(findings::refusal(checks::check_rescue(input), context.plan.policy.accept));
+  for (const auto& group : groups)
+    TRY(rescue_meta_group(context, group));
+  return {};
+}
+
 Result<void> remove_named_peers(Context& context) {
+  TRY(restore_meta_quorum(context));
   const auto before = TRY(poll_all_streams(context));
   const auto peers = named_peers(context, before);
   if (!peers.empty()) TRY(elect_good_replicas(context));

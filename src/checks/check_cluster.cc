@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "checks/check_rescue.h"
 #include "checks/cluster_checks.h"
 #include "checks/for_each_host.h"
 #include "checks/gate_preview.h"
@@ -284,8 +285,9 @@ void check_mesh(findings::Findings& found, const Input& input) {
   std::erase_if(plan.excluded_nodes, [&](const plan::Node& node) {
     return cluster::diagnose(input.now, node.name).is_unavailable();
   });
-  for (const auto& result : preview_gate({"healthz-ok"}, plan, input.now))
-    add_health_problem(found, result, input);
+  for (const auto& result : preview_gate({"healthz-ok"}, plan, input.now)) {
+    if (!is_rescue(input)) add_health_problem(found, result, input);
+  }
   for (const auto& result : preview_gate({"full-mesh"}, plan, input.now))
     found.push_back(to_finding(
         kMissingRoutes,

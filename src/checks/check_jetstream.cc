@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "checks/check_rescue.h"
 #include "checks/cluster_checks.h"
 #include "checks/gate_preview.h"
 #include "checks/jetstream_checks.h"
@@ -134,7 +135,7 @@ findings::Findings check_jetstream(const Input& input) {
                                "The server's JetStream state is unknown: " + sample.error + ".",
                                "Run the check again."));
   }
-  if (!found.empty()) return found;
+  if (!found.empty() || is_rescue(input)) return found;
 
   auto others = unlisted_meta_peers(input.plan, input.now);
   for (const auto& peer : playbook::repair_options_of(input.steps).peers)

@@ -4,6 +4,8 @@
 #include "checks/cluster_checks.h"
 #include "checks/outdated_servers.h"
 #include "cluster/io/unlisted_servers.h"
+#include "cluster/offline_peers.h"
+#include "playbook/repair.h"
 
 #include <algorithm>
 #include <set>
@@ -96,7 +98,11 @@ findings::Findings check_members(const Input& input) {
   findings::Findings found;
   std::vector<std::string> missing;
   const auto unlisted = unlisted_servers_of(*input.poller);
-  const auto servers = servers_missing_from_plan(plan, unlisted);
+  auto servers = servers_missing_from_plan(plan, unlisted);
+  // A route to a dead host takes minutes to time out. check_repair() decides whether the peer is gone.
+  for (const auto& peer : playbook::repair_options_of(input.steps).peers)
+    std::erase_if(servers,
+                  [&](const auto& server) { return cluster::is_same_peer(peer, server.name); });
   for (const auto& server : servers)
     missing.push_back(server.label());
   const auto clusters = other_clusters(plan, input.now);

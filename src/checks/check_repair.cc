@@ -3,6 +3,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "checks/check_rescue.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/affected_groups.h"
@@ -38,8 +39,6 @@ const findings::Kind kOnlyReplicaOnPeer(
          "before starting it again, because it deletes its streams when it rejoins.",
      .source = "seen with 2.10.27 and 2.15.1"});
 
-namespace {
-
 const findings::Kind kCannotRepair(
     {.id = "cannot-repair",
      .severity = findings::Severity::error,
@@ -47,6 +46,8 @@ const findings::Kind kCannotRepair(
      .explanation = "To repair a stream, natsctl needs access to the stream's account and one "
                     "server per replica. A peer is removed only if you name it with --remove-peer "
                     "and the meta leader has not heard from it for ten seconds."});
+
+namespace {
 
 const findings::Kind kNoBackup(
     {.id = "repair-without-backup",
@@ -347,6 +348,7 @@ findings::Findings check_account_limits(const Input& input, const std::vector<st
 findings::Findings check_repair(const Input& input) {
   const auto options = playbook::repair_options_of(input.steps);
   auto found = check_peers(input, options);
+  findings::append(found, check_rescue(input));
   findings::append(found, check_account_limits(input, options.peers));
   findings::append(found, check_named_streams(input, options));
   findings::append(found, check_streams_to_repair(input, options));

@@ -441,7 +441,8 @@ LoadedPlan discover_servers(const Settings& settings,
                                                 .binary = release->binary,
                                                 .image = release->image,
                                                 .purpose = source.purpose,
-                                                .leaving = source.replacement.leaving});
+                                                .leaving = source.replacement.leaving,
+                                                .gone = source.repair.peers});
   if (!discovered) {
     auto refused = report_load_error(settings, kClusterNotFound, discovered.error());
     if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);
@@ -639,8 +640,11 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   if (!source.keep_online.empty())
     loaded.plan->policy.jetstream.keep_online =
         plan::read_streams(base::join(source.keep_online, ","));
+  loaded.departed = loaded.plan->nodes;
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
+  std::erase_if(loaded.departed,
+                [&](const auto& node) { return loaded.plan->find(node.name) != nullptr; });
 
   auto& playbook = loaded.plan->policy.playbook;
   if (!source.playbook.empty()) {

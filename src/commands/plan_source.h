@@ -84,6 +84,8 @@ struct LoadedPlan {
   bool has_target = true;  // false if the plan restarts the servers only because it has no version
   bool has_absent_server = false;  // discovery missed a server, even if the plan excludes it
   Origins origins = {};
+  std::vector<plan::Node> departed =
+      {};  // the members that the operation has taken out of the plan
 };
 
 using plan::NamedFiles;

@@ -130,6 +130,7 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan), std::move(target));
   session->found_down = std::move(loaded.down);
   session->missing = std::move(loaded.missing);
+  session->departed = std::move(loaded.departed);
   session->source = source;
   session->has_plan_file = (source.is_file() && !source.is_pipe()) || source.of_run;
   session->has_absent_server = loaded.has_absent_server;

@@ -45,7 +45,8 @@ class Session {
   std::vector<discover::MissingServer> missing;  // see LoadedPlan
   bool has_absent_server = false;                // see LoadedPlan
   Origins origins;
-  std::set<std::string> recovered;  // servers that the command has restarted in runs of their own
+  std::vector<plan::Node> departed;  // see LoadedPlan
+  std::set<std::string> recovered;   // servers that the command has restarted in runs of their own
 
   Session(const Settings& options, plan::Plan initial_plan, std::shared_ptr<Target> target = {});
 

@@ -122,7 +122,8 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const auto access = make_access(system, named);
   const auto& urls =
       request.urls.empty() && platform::is_empty(request.search) ? in_context : request.urls;
-  const auto found = TRY(find_running_servers(urls, request.search, access, request.purpose));
+  const auto found =
+      TRY(find_running_servers(urls, request.search, access, request.purpose, request.gone));
   std::vector<std::string> without_tls;
   if (is_tls_required) without_tls = TRY(check_offered_tls(found.servers));
 

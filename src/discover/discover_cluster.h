@@ -25,7 +25,8 @@ struct Request {
   fs::path binary = {};
   std::string image = {};
   Purpose purpose = Purpose::change;
-  std::string leaving = {};  // server being removed, if any
+  std::string leaving = {};            // server being removed, if any
+  std::vector<std::string> gone = {};  // see find_running_servers()
 };
 
 // Finds the servers of a running cluster and returns a plan for them. Read-only. Returns

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/workers.h"
+#include "cluster/offline_peers.h"
 #include "config/server_args.h"
 #include "discover/down_members.h"
 #include "discover/membership.h"
@@ -95,8 +96,11 @@ MissingServer missing_at(const plan::Address& address) {
 
 class ClusterSearch {
  public:
-  ClusterSearch(const platform::Search& search, const Access& access, Purpose purpose)
-      : search_(search), access_(access), purpose_(purpose), ssh_names_(search) {}
+  ClusterSearch(const platform::Search& search,
+                const Access& access,
+                Purpose purpose,
+                const std::vector<std::string>& gone)
+      : search_(search), access_(access), purpose_(purpose), gone_(gone), ssh_names_(search) {}
 
   Result<FoundServers> find(const std::vector<std::string>& urls) {
     for (const auto& url : urls) {
@@ -156,8 +160,19 @@ class ClusterSearch {
     return at == servers().end() ? nullptr : &*at;
   }
 
+  bool is_gone(const std::string& name) const {
+    return std::ranges::any_of(gone_,
+                               [&](const auto& peer) { return cluster::is_same_peer(peer, name); });
+  }
+
+  // Returns whether the servers that are gone account for that many missing ones.
+  bool are_gone(std::size_t missing) const { return !gone_.empty() && missing <= gone_.size(); }
+
   // Merges duplicates, keeping the monitoring data and the process details.
   void add(DiscoveredServer server) {
+    if (server.routez)
+      std::erase_if(server.routez->peers,
+                    [&](const auto& peer) { return is_gone(peer.remote_name.value_or("")); });
     auto* known = find_server_by_id(server.varz.server_id);
     if (known == nullptr) return servers().push_back(std::move(server));
     const auto finds_process = [&] {
@@ -411,6 +426,7 @@ class ClusterSearch {
     const auto is_member = [&](const nats::Varz& varz) {
       return is_unrouted_member(varz, servers());
     };
+    if (are_gone(unused_routes(servers()).size())) return;
     const auto routes = routes_to_search(servers());
     if (!search_.hosts.empty()) {
       std::set<std::string> hosts;
@@ -729,8 +745,10 @@ class ClusterSearch {
       add_down_member(candidate.installation, model);
     for (const auto& host : empty_hosts_)
       add_unit_on(host);
-    for (const auto& route : unused_routes(servers()))
-      add_unit_on(ssh_names_.destination(route.host));
+    const auto routes = unused_routes(servers());
+    for (const auto& route : routes) {
+      if (!are_gone(routes.size())) add_unit_on(ssh_names_.destination(route.host));
+    }
     return {};
   }
 
@@ -774,7 +792,9 @@ class ClusterSearch {
     if (peers.empty()) found_.absent = absent_meta_peers(servers());
 
     auto& missing = found_.missing;
-    const auto known_count = [&] { return std::max(missing.size(), found_.absent.size()); };
+    const auto known_count = [&] {
+      return std::max({missing.size(), found_.absent.size(), gone_.size()});
+    };
     const auto consider = [&](std::vector<MissingServer> source) {
       if (source.size() > known_count()) missing = std::move(source);
     };
@@ -798,6 +818,7 @@ class ClusterSearch {
     for (const auto& server : missing) {
       if (server.is_down) names.push_back(server.name);
     }
+    std::erase_if(names, [&](const auto& name) { return is_gone(name); });
     if (!names.empty() || !found_.obstacles.empty()) return;
     for (const auto& peer : peers)  // it may have exited during the search
       names.push_back(peer.remote_name.value_or(peer.ip));
@@ -838,6 +859,7 @@ class ClusterSearch {
   const platform::Search& search_;
   const Access& access_;
   const Purpose purpose_;
+  const std::vector<std::string>& gone_;
   const SshNames ssh_names_;
   std::set<std::string> tried_;                                 // ssh destinations
   std::vector<plan::Address> named_;                            // in the operator's URLs
@@ -860,7 +882,8 @@ class ClusterSearch {
 Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                           const platform::Search& search,
                                           const Access& access,
-                                          Purpose purpose) {
+                                          Purpose purpose,
+                                          const std::vector<std::string>& gone) {
   const auto timeout = purpose == Purpose::change ? kRestartTimeout : kShortRestartTimeout;
   constexpr std::size_t kMaxNames = 3;
   Result<FoundServers> found = FoundServers();
@@ -868,7 +891,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
 
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
-    ClusterSearch attempt(search, access, purpose);
+    ClusterSearch attempt(search, access, purpose, gone);
     found = attempt.find(urls);
     // A server on such a host is not about to finish a restart, and `status` should be quick.
     if (purpose == Purpose::status && attempt.has_unresponsive_host()) return true;

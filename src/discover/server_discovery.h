@@ -33,12 +33,16 @@ struct FoundServers {
 // Waits a few seconds for members that are down, since they may be restarting. A URL or host that
 // does not respond is an error only if no server is found.
 //
+// `gone` has the names or peer IDs of servers that the operator has given up. They are neither searched
+// nor waited for, even if their routes have not timed out yet.
+//
 // On failure, the error has one line for each URL or host that could not be inspected. The code is
 // ErrorCode::invalid if both `urls` and `search` are empty, or if the servers are not connected to
 // each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
                                                 const Access& access,
-                                                Purpose purpose);
+                                                Purpose purpose,
+                                                const std::vector<std::string>& gone = {});
 
 }  // namespace discover

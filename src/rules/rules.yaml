@@ -42,6 +42,8 @@ behaviors:
   logs-invalid-requests: ">=2.11"
   # They are also rejected by default. Source: PR 7049.
   strict-requests: ">=2.12"
+  # $JS.API.META.RESCUE lowers the quorum of the meta group. Source: commit 6b81579b2; seen with 2.15.1.
+  meta-rescue: ">=2.15"
   # `-t --test_reload FILE` says whether a reload can apply that file. Source: commit 91180886c; seen with 2.15.4.
   tests-reloads: ">=2.15.3"
   # The feature flag js_ack_fc_v2 is on by default. This serves until the target itself can be asked. Source: commit 6634999b0.

@@ -5,11 +5,14 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "checks/check_rescue.h"
 #include "checks/jetstream_checks.h"
 #include "cluster/damage.h"
-#include "cluster/offline_peers.h"
+#include "cluster/lost_quorum.h"
 #include "cluster/restart_risks.h"
 #include "commands/operations/operation.h"
+#include "net/dialer.h"
+#include "net/port_check.h"
 #include "output/overview.h"
 
 #include <algorithm>
@@ -30,6 +33,19 @@ std::vector<std::string> describe_repairs(const Review& review) {
   if (parts.empty() && review.predecessor)
     parts.push_back("finished run " + review.predecessor->run);
   return parts;
+}
+
+// Without a meta leader, a peer that is only cut off looks like one that is gone. natsctl may still
+// reach it through its host.
+base::Result<void> check_stopped(const std::vector<plan::Node>& peers) {
+  for (const auto& node : peers) {
+    const auto info = net::fetch_server_info(net::client_address(node), std::chrono::seconds(2));
+    if (info && info->server_name == node.name)
+      return base::Error(
+          base::ErrorCode::invalid,
+          "--remove-peer: " + node.name + " is running; restore its routes, or stop it");
+  }
+  return {};
 }
 
 class Repair final : public Operation {
@@ -67,13 +83,14 @@ class Repair final : public Operation {
   // peers, or if error findings explain why no peers are known.
   base::Result<void> verify_names(const Session& session, const Review& review) const override {
     if (review.predecessor || review.has_error()) return {};
-    const auto gone = cluster::peers_outside_of(review.now);
+    const auto gone = cluster::find_absent_peers(review.now);
     for (const auto& name : session.source.repair.peers) {
       if (std::ranges::none_of(gone, [&](const auto& peer) { return peer.is_named(name); }))
         return base::Error(base::ErrorCode::invalid,
                            "--remove-peer: JetStream has no peer " + name);
     }
-    return {};
+    return review.subjects_of(checks::kMetaRescue).empty() ? base::Result<void>()
+                                                           : check_stopped(session.departed);
   }
 
   std::optional<std::string> describe_idle(const Session&, const Review& review) const override {
@@ -94,8 +111,13 @@ class Repair final : public Operation {
                   (backup.empty() ? session.settings.state_dir / "runs" : backup).string(),
         .predecessor = review.predecessor,
         .paused_run = review.paused_run};
+    const bool rescues = !review.subjects_of(checks::kMetaRescue).empty();
     return output::overview_of_repair(
-        review.plan, review.preview, review.now, details, session.settings.terminal());
+               review.plan, review.preview, review.now, details, session.settings.terminal()) +
+           output::overview_row(
+               "rescue",
+               rescues ? "the meta quorum is lowered until the peers are removed" : "",
+               session.settings.terminal());
   }
 
   std::string question(const Review& review) const override {
