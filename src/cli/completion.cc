@@ -124,7 +124,7 @@ Completions complete_option_value(CLI::Option& option, const TypedWords& typed) 
     found.has_files = true;
     for (const auto& playbook : playbook::built_in_playbooks())
       found.descriptions[std::string(playbook.name)] = "built-in playbook";
-  } else if (name == "RUN" || (name == "CLUSTER" && typed.command->get_name() == "rollback")) {
+  } else if (name == "RUN" || (name == "CLUSTER" && option.get_description().contains("run ID"))) {
     const run::RunStore store(typed.state_directory);
     for (const auto& id :
          run::check_state_owner(store) ? store.paths() : std::vector<std::string>())

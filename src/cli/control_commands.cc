@@ -2,7 +2,8 @@
 
 // The resume, pause and abort commands: control an existing run.
 #include "cli/command.h"
-#include "commands/control.h"
+#include "cli/optional_cluster.h"
+#include "commands/control_cluster.h"
 
 #include <memory>
 
@@ -12,22 +13,49 @@ namespace cli {
 
 namespace {
 
-std::shared_ptr<commands::ControlOptions> add_run_argument(CLI::App& app) {
-  auto options = std::make_shared<commands::ControlOptions>();
-  app.add_option("RUN", options->run, "Run ID or a unique part of it; default: the latest run")
-      ->type_name("");
-  return options;
+struct ControlArguments {
+  commands::PlanSource cluster;
+  commands::ControlOptions control;
+};
+
+std::shared_ptr<ControlArguments> add_run_or_cluster(CLI::App& app) {
+  auto arguments = std::make_shared<ControlArguments>();
+  add_cluster_options(app, arguments->cluster);
+  app.get_option("CLUSTER")->description(
+      "Plan file or URL, or a run ID; default: this machine's latest run");
+  return arguments;
+}
+
+void add_takeover_confirmation(CLI::App& app, commands::ControlOptions& options) {
+  app.add_flag(
+      "-y,--yes", options.yes, "Take over the run of another machine without a confirmation");
+}
+
+// Returns false if the command line names a cluster.
+bool select_run(Globals& globals, ControlArguments& arguments) {
+  if (names_run(globals, arguments.cluster)) {
+    arguments.control.run = arguments.cluster.locations.front();
+  } else if (names_cluster(globals, arguments.cluster)) {
+    return false;
+  }
+  globals.cluster_arguments.clear();
+  return true;
 }
 
 Command control_command(const std::string& name,
                         const std::string& summary,
                         run::ControlRequest request) {
   return {name, summary, [request](CLI::App& app) -> Run {
-            auto options = add_run_argument(app);
-            if (request != run::ControlRequest::pause)
-              add_take_over_option(app, options->run_options);
-            return [options, request](const Globals& globals) {
-              return commands::send_or_execute(globals, *options, request);
+            auto arguments = add_run_or_cluster(app);
+            if (request != run::ControlRequest::pause) {
+              add_take_over_option(app, arguments->control.run_options);
+              add_takeover_confirmation(app, arguments->control);
+            }
+            return [arguments, request](Globals globals) {
+              const auto& [cluster, control] = *arguments;
+              return select_run(globals, *arguments)
+                         ? commands::send_or_execute(globals, control, request)
+                         : commands::stop_cluster_run(globals, cluster, control, request);
             };
           }};
 }
@@ -38,10 +66,14 @@ Command resume_command() {
   return {"resume",
           "Resume a paused or interrupted run, or approve a waiting run",
           [](CLI::App& app) -> Run {
-            auto options = add_run_argument(app);
-            add_run_options(app, options->run_options);
-            return [options](const Globals& globals) {
-              return commands::resume_run(globals, *options);
+            auto arguments = add_run_or_cluster(app);
+            add_run_options(app, arguments->control.run_options);
+            add_takeover_confirmation(app, arguments->control);
+            return [arguments](Globals globals) {
+              const auto& [cluster, control] = *arguments;
+              return select_run(globals, *arguments)
+                         ? commands::resume_run(globals, control)
+                         : commands::resume_cluster(globals, cluster, control);
             };
           }};
 }

@@ -9,4 +9,7 @@ namespace cli {
 // plan, a URL, a discovery option or a nats CLI context.
 bool names_cluster(const Globals& globals, const commands::PlanSource& source);
 
+// For a command that takes a run ID in place of a cluster. Returns whether the argument is one.
+bool names_run(const Globals& globals, const commands::PlanSource& source);
+
 }  // namespace cli

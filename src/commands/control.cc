@@ -10,6 +10,7 @@
 #include "commands/check.h"
 #include "commands/execute_run.h"
 #include "commands/follow_path.h"
+#include "commands/known_builds.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
 #include "commands/review.h"
@@ -27,6 +28,7 @@
 #include "run/rollback_checks.h"
 #include "run/run_state.h"
 
+#include <algorithm>
 #include <optional>
 
 #include <fmt/format.h>
@@ -210,6 +212,32 @@ std::optional<PlanSource> find_new_undo_run(const Settings& settings,
   return source;
 }
 
+// Without a run ID, a rollback never goes forward again.
+int refuse_to_undo_rollback(const Settings& settings, const run::RunState& state) {
+  const auto run = run::path_id_of(state.run);
+  const auto command = [&](const char* name) {
+    return run::command_line(state.state_dir, {name, run});
+  };
+  return output::fail(
+      settings.output,
+      state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
+      fmt::format("the last run was itself a rollback: {}\n{}To undo it: {}",
+                  run::message_of(state),
+                  run::can_resume(state) ? "To finish it: " + command("resume") + "\n" : "",
+                  command("rollback")));
+}
+
+// Returns whether others have returned every server of a finished run to its previous version.
+bool is_rolled_back_by_others(const Session& session, const run::RunState& state) {
+  if (state.phase != run::Phase::finished || !state.undo.empty()) return false;
+  const auto now = session.poller->fetch();
+  const auto nodes = run::nodes_to_roll_back(state, now);
+  return !nodes.empty() && std::ranges::all_of(nodes, [&](const std::string& node) {
+    const auto running = release::running_version(*session.plan.find(node), now);
+    return !running.empty() && running == state.version_before(node);
+  });
+}
+
 // Each rollback of a path undoes one hop: the last one that is still in effect.
 run::RunState find_hop_to_roll_back(const run::RunState& state) {
   const auto* reached = run::last_reached_hop(state);
@@ -255,6 +283,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   RunSummary summary;
   {  // the session stops polling at the end of this scope
     Session session(settings, std::move(reopened.plan), std::move(reopened.target));
+    use_known_builds(session, state);
     // On failure, the already staged releases are enough. A recovery restart installs nothing.
     if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
     MonitoringProxy proxy(session);
@@ -280,6 +309,8 @@ int send_or_execute(const Settings& settings,
   const auto& state = is_rollback && !is_running ? find_hop_to_roll_back(whole) : whole;
   if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
     return undo_operation(settings, state, options);
+  if (is_rollback && options.run.empty() && whole.is_rollback)
+    return refuse_to_undo_rollback(settings, whole);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
@@ -294,6 +325,13 @@ int send_or_execute(const Settings& settings,
       return undo_by_new_run(settings, state, *std::move(source), std::move(reopened), options);
   }
   Session session(settings, std::move(reopened.plan), std::move(reopened.target));
+  if (is_rollback && !is_running && is_rolled_back_by_others(session, state)) {
+    return output::fail(
+        settings.output,
+        run::Reason::succeeded,
+        fmt::format("nothing to do: every server of run {} already runs its previous version",
+                    *run));
+  }
   MonitoringProxy proxy(session);
   if (!is_running && !options.dry_run) {
     if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;

@@ -13,7 +13,9 @@ namespace commands {
 struct ControlOptions {
   std::string run;
   RunOptions run_options;
-  bool yes = false;      // rollback only: skip the confirmation prompt
+  bool yes = false;  // skip the confirmation prompt of a rollback or a takeover
+  std::int64_t change =
+      0;                 // rollback of a cluster only: the number of the change; 0 for the last one
   bool dry_run = false;  // rollback only: run the checks and stop
 };
 

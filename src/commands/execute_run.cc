@@ -29,6 +29,7 @@
 #include "output/run_view.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
+#include "platform/operator_name.h"
 #include "platform/platform.h"
 #include "playbook/node_order.h"
 #include "run/cluster_sampler.h"
@@ -68,7 +69,7 @@ run::RunStarted first_event(const Session& session,
                           .cluster_arguments = explicit_options(session.settings.cluster_arguments),
                           .state_dir = session.settings.state_dir_option(),
                           .host = base::host_name(),
-                          .user = base::user_at_host(),
+                          .user = platform::operator_name(plan),
                           .cluster = plan.cluster.empty() ? "cluster" : plan.cluster,
                           .release = plan.release.version,
                           .playbook = new_run.playbook,
@@ -130,7 +131,7 @@ run::RunnerOptions runner_options(Session& session,
   const auto& interrupt = *session.settings.interrupt;
   result.immediate = options.keeps_run ? interrupt.immediate() : interrupt.graceful();
   result.deadline = stops.deadline();
-  result.user = base::user_at_host();
+  result.user = platform::operator_name(session.plan);
   result.target = with_target("", session.target());
   result.lease = lease_options(active_run.run, options.take_over);
   result.signal = session.settings.graceful();
@@ -138,6 +139,12 @@ run::RunnerOptions runner_options(Session& session,
   result.pending_request = [store = active_run.store, run = active_run.run] {
     return store.pending_request(run);
   };
+  if (options.request) {
+    result.pending_request =
+        [request = run::RequestReceived{.request = *options.request, .by = result.user}] {
+          return request;
+        };
+  }
   result.pending_approval = [store = active_run.store,
                              run = active_run.run](std::uint64_t question) {
     return store.pending_approval(run, question);

@@ -55,6 +55,7 @@ struct RunOptions {
   std::string notify_file;
   run::RunControls inherited;         // settings from the previous hop of a multi-hop upgrade
   std::optional<HeldPath> path = {};  // a new run becomes the next hop of this path
+  std::optional<run::ControlRequest> request = {};  // of the operator, before the first step
   web::Options web = {};
   std::shared_ptr<web::Site> site = {};  // the web server for --web; see with_site()
   // Whether the run can proceed only if the test traffic configured in the plan starts. Aborts and

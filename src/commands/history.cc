@@ -82,6 +82,34 @@ base::Json json_of_run(const ListedRun& listed) {
   return json;
 }
 
+std::vector<run::ServerVersions> fetch_server_versions(const Session& session,
+                                                       const run::ClusterHistory& history) {
+  const auto now = session.poller->fetch();
+  std::vector<run::ServerVersions> servers;
+  for (const auto& node : session.plan.nodes) {
+    auto& server = servers.emplace_back(node.name, release::running_version(node, now));
+    if (!history.entries.empty() || server.running.empty()) continue;
+    if (const auto facts = session.executors.at(node.name)->facts()) server.kept = facts->releases;
+  }
+  return servers;
+}
+
+base::Json json_of_history(const run::ClusterHistory& history,
+                           const std::vector<run::OutsideChange>& outside) {
+  auto changes = base::Json::array();
+  for (const auto& entry : output::changes_by_number(history)) {
+    auto json = base::Json::object({{"number", history.number_of(entry)}});
+    json.merge(to_json(entry));
+    changes.push(std::move(json));
+  }
+  auto others = base::Json::array();
+  for (const auto& [from, to, servers] : outside)
+    others.push(base::Json::object({{"from", from}, {"to", to}, {"servers", servers}}));
+  return base::Json::object({{"changes", std::move(changes)},
+                             {"without_run", std::move(others)},
+                             {"problems", history.problems}});
+}
+
 int write_report_file(const std::string& file, const std::string& text) {
   if (auto written = base::write_file(file, base::printable(text)); !written)
     return output::fail(written.error(), run::kInternalError);
@@ -138,17 +166,13 @@ OpenedHistory open_history(const Settings& settings, const PlanSource& cluster) 
 int list_changes(const Settings& settings, const PlanSource& cluster) {
   const auto [session, exit_code, history] = open_history(settings, cluster);
   if (!session) return exit_code;
+  const auto outside = run::find_outside_changes(history, fetch_server_versions(*session, history));
   if (settings.output != output::Output::text) {
-    auto list = base::Json::array();
-    for (const auto& entry : history.entries)
-      list.push(to_json(entry));
-    output::print_line(
-        base::Json::object({{"changes", std::move(list)}, {"problems", history.problems}})
-            .dump_pretty());
-  } else if (history.entries.empty()) {
+    output::print_line(json_of_history(history, outside).dump_pretty());
+  } else if (history.entries.empty() && outside.empty()) {
     output::print_line("natsctl has recorded no change on these servers.");
   } else {
-    output::print(output::history_text(history.entries, settings.terminal()));
+    output::print(output::history_text(history, outside, settings.terminal()));
   }
   return run::kSuccess;
 }

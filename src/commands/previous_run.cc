@@ -5,6 +5,9 @@
 #include "run/journal.h"
 #include "run/next_steps.h"
 #include "run/path_reader.h"
+#include "run/recovery_options.h"
+
+#include <ranges>
 
 namespace commands {
 
@@ -39,6 +42,18 @@ std::optional<run::RunState> find_open_path(const Session& session) {
   auto state = events ? run::fold(*events) : run::RunState();
   if (!state.path.is_between_hops || !run::can_resume(state)) return std::nullopt;
   return state;
+}
+
+std::string find_resumable_run(const Session& session) {
+  const auto store = session.settings.store();
+  for (const auto& id : store.paths() | std::views::reverse) {
+    const auto events = run::load_path(store.journal_of(id));
+    if (!events || events->empty()) continue;
+    const auto state = run::fold(*events);
+    if (may_be_same_cluster(store, state, session.plan, session.stored_target()))
+      return run::can_resume(state) ? id : "";
+  }
+  return {};
 }
 
 base::Result<void> abandon_run(const Session& session,

@@ -27,6 +27,9 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store,
 // Returns the whole path of the previous run, if that is between two hops and can continue.
 std::optional<run::RunState> find_open_path(const Session& session);
 
+// Returns the ID of the latest run on the session's cluster if it can be resumed, or else an empty string.
+std::string find_resumable_run(const Session& session);
+
 // Marks a run as finished and taken over by `successor`, so that `natsctl runs` shows the takeover.
 base::Result<void> abandon_run(const Session& session,
                                const std::string& run,

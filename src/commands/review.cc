@@ -15,6 +15,7 @@
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/advisory_text.h"
+#include "commands/known_builds.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/operations/operation.h"
 #include "commands/partial_upgrade.h"
@@ -508,6 +509,7 @@ Review review_cluster(const Session& session,
   add_findings_of_path(review);
   findings::append(review.findings, check_partial_upgrade(review));
   findings::append(review.findings, check_rollback_run(session, review));
+  findings::append(review.findings, check_known_builds(session, review));
   findings::append(review.findings, to_findings(session.missing));
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt

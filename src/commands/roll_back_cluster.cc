@@ -16,6 +16,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 namespace commands {
 
 namespace {
@@ -29,18 +31,25 @@ RunningVersions fetch_running_versions(const Session& session) {
 }
 
 // Completes `source` from the cluster's history. Returns an exit code.
-int aim_at_previous_state(const Settings& settings, PlanSource& source) {
+int aim_at_previous_state(const Settings& settings, std::int64_t number, PlanSource& source) {
   const auto [session, exit_code, history] = open_history(settings, source);
   if (!session) return exit_code;
   const auto running = fetch_running_versions(*session);
-  const auto goal = find_rollback_goal(session->plan,
-                                       history,
-                                       read_unfinished_run(*session).record,
-                                       running,
-                                       session->clock->wall());
+  const auto goal = number > 0 ? find_goal_before(number, session->plan, history, running)
+                               : find_rollback_goal(session->plan,
+                                                    history,
+                                                    read_unfinished_run(*session).record,
+                                                    running,
+                                                    session->clock->wall());
   if (!goal) return output::fail(settings.output, run::Reason::not_ready, goal.error().what);
-  output::print_error("last change: " + output::describe_history_entry(goal->change) + " (" +
-                      goal->change.result + ")");
+  if (goal->version.empty() && source.names_release())
+    return output::fail(settings.output,
+                        run::Reason::usage_error,
+                        "--binary and --image do not apply to the rollback of a reload");
+  output::print_error(fmt::format("{}: {} ({})",
+                                  number > 0 ? fmt::format("change {}", number) : "last change",
+                                  output::describe_history_entry(goal->change),
+                                  goal->change.result));
   source.undoes = goal->change;
   if (goal->version.empty()) {
     source.playbook = playbook::kReload;
@@ -110,8 +119,10 @@ int roll_back_cluster(const Settings& settings,
                       const ControlOptions& options) {
   auto source = cluster;
   source.playbook = "downgrade";
-  if (const int exit_code = source.names_release() ? 0 : aim_at_previous_state(settings, source))
-    return exit_code;
+  if (options.change > 0 || !source.names_release()) {
+    if (const int exit_code = aim_at_previous_state(settings, options.change, source))
+      return exit_code;
+  }
   if (options.dry_run) return show_plan(settings, source, options.run_options);
   return upgrade_cluster(settings,
                          {.source = source, .yes = options.yes, .run_options = options.run_options})

@@ -10,10 +10,10 @@
 
 namespace commands {
 
-// Implements `natsctl rollback CLUSTER`, which needs no journal. Starts a new run that undoes the last
+// Implements `natsctl rollback CLUSTER`, which needs no journal. Starts a new run that undoes the named or the last
 // change of version or config in the cluster's history, or finishes an interrupted rollback. That run
-// has the checks and the confirmation of any other. A release in `cluster` is used instead of the history. Prints its own
-// errors and returns the exit code.
+// has the checks and the confirmation of any other. A release in `cluster` is used instead of the last change.
+// Prints its own errors and returns the exit code.
 int roll_back_cluster(const Settings& settings,
                       const PlanSource& cluster,
                       const ControlOptions& options);

@@ -56,8 +56,7 @@ base::Result<void> check_servers_of_change(const plan::Plan& plan,
   if (std::ranges::any_of(change.servers, [&](const auto& name) { return plan.is_member(name); }))
     return {};
   return no_rollback_goal(
-      fmt::format("the last change is the {}. It touched none of these servers.",
-                  output::describe_history_entry(change)));
+      fmt::format("the {} touched none of these servers", output::describe_history_entry(change)));
 }
 
 base::Result<RollbackGoal> goal_before_reload(const run::HistoryEntry& change,
@@ -70,8 +69,7 @@ base::Result<RollbackGoal> goal_before_reload(const run::HistoryEntry& change,
     suggestion = version && history.is_confirmed(entry) ? version->text() : "VERSION";
   }
   return no_rollback_goal(
-      fmt::format("the last change is the {}. natsctl has no backup of its files, so restore them "
-                  "and reload again.",
+      fmt::format("natsctl has no backup of the files of the {}. Restore them, and reload again.",
                   output::describe_history_entry(change)),
       suggestion);
 }
@@ -124,6 +122,27 @@ base::Result<RollbackGoal> find_rollback_goal(const plan::Plan& plan,
                   "the {}",
                   recorded->text(),
                   output::describe_history_entry(*change)));
+}
+
+base::Result<RollbackGoal> find_goal_before(std::int64_t number,
+                                            const plan::Plan& plan,
+                                            const run::ClusterHistory& history,
+                                            const RunningVersions& running) {
+  const auto change = run::find_numbered_change(history, number);
+  if (!change) return no_rollback_goal(change.error().what);
+  const auto refuse = [&](const char* reason) {
+    return base::Error(base::ErrorCode::invalid,
+                       fmt::format("cannot roll back change {}, the {}\n{}",
+                                   number,
+                                   output::describe_history_entry(*change),
+                                   reason));
+  };
+  if (change->command == run::kRollbackCommand)
+    return refuse("To go forward again, repeat the upgrade or the reload.");
+  if (change->changes_version()) return goal_before_upgrade(plan, *change, running);
+  if (!run::changes_config(*change)) return refuse("It changed neither a version nor a config.");
+  TRY(check_servers_of_change(plan, *change));
+  return goal_before_reload(*change, history);
 }
 
 }  // namespace commands

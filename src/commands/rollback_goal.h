@@ -41,4 +41,10 @@ base::Result<RollbackGoal> find_rollback_goal(const plan::Plan& plan,
                                               const RunningVersions& running,
                                               base::WallTime now);
 
+// Returns the state before the change with that number, which must not be a rollback.
+base::Result<RollbackGoal> find_goal_before(std::int64_t number,
+                                            const plan::Plan& plan,
+                                            const run::ClusterHistory& history,
+                                            const RunningVersions& running);
+
 }  // namespace commands

@@ -2,6 +2,7 @@
 #include "commands/session.h"
 
 #include "cluster/snapshot_summary.h"
+#include "commands/known_builds.h"
 #include "commands/operations/operation.h"
 #include "gates/conditions.h"
 #include "nats/version.h"
@@ -140,6 +141,7 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   if (needs == Needs::monitoring) return {.session = std::move(session)};
 
   keep_running_release(*session);
+  use_known_builds(*session);
   if (!session->plan.release.version.empty()) return {.session = std::move(session)};
   return {.exit_code = output::fail(settings.output,
                                     run::Reason::not_ready,

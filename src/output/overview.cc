@@ -494,8 +494,18 @@ std::string overview_of_rollback(const plan::Plan& plan,
   auto nodes = run::nodes_to_roll_back(state, now);
   run::sort_for_rollback(nodes, plan, state, now);
   Texts previous;
-  for (const auto& node : nodes)
+  Texts running;
+  Texts back;  // another run or a person has rolled them back
+  for (const auto& node : nodes) {
     add_once(previous, state.version_before(node));
+    const auto* sample = now.find(node);
+    const auto version = sample != nullptr && sample->varz ? sample->varz->version : state.release;
+    if (version != state.version_before(node))
+      add_once(running, version);
+    else if (run::is_changed(state.phase_of(node)))
+      back.push_back(node);
+  }
+  std::erase_if(nodes, [&](const auto& node) { return std::ranges::contains(back, node); });
   Texts staying;
   for (const auto& skipped : state.steps.skipped) {
     if (state.version_before(skipped.node) == state.release) staying.push_back(skipped.node);
@@ -512,7 +522,7 @@ std::string overview_of_rollback(const plan::Plan& plan,
 
   const auto to = previous.empty() ? "the previous version" : base::first_few(previous, kMaxListed);
   return first_line(state.cluster,
-                    state.release + " → " + to,
+                    (running.empty() ? "" : base::first_few(running, kMaxListed) + " → ") + to,
                     {"rollback of " + base::count_of(nodes.size(), "server")},
                     terminal) +
          row("servers", base::first_few(nodes, kMaxOrderedNodes), terminal) +
@@ -520,6 +530,9 @@ std::string overview_of_rollback(const plan::Plan& plan,
              staying.empty() ? ""
                              : base::first_few(staying, kMaxOrderedNodes) + ", already on " +
                                    state.release + " before this run",
+             terminal) +
+         row("skipped",
+             back.empty() ? "" : base::first_few(back, kMaxOrderedNodes) + ", already rolled back",
              terminal) +
          interrupted + row("run", run::path_id_of(state.run), terminal);
 }

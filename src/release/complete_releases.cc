@@ -278,6 +278,8 @@ findings::Findings complete_releases(plan::Plan& plan,
     if (is_complete(plan.release_of(*node), *node) || !executors.contains(node->name) ||
         running_version(*node, now) == plan.release.version)
       continue;
+    // The caller has chosen the binary that the node keeps.
+    if (node->release && !node->release->sha256.empty()) continue;
     if (!plan.is_member(node->name) && can_borrow_binary(plan, *node, now)) continue;
     incomplete[node->name] = node;
 

@@ -22,14 +22,14 @@ const findings::Kind kKeptBinaryChanged(
          "checksum, and must report its version instead.\n\nFind out who has replaced the file. "
          "`natsctl rollback CLUSTER --to VERSION --binary FILE` installs a copy that you trust. "
          "If you delete "
-         "the binary's directory, `natsctl rollback CLUSTER` uses the official release."});
+         "the binary's directory, `natsctl rollback CLUSTER` offers the official release."});
 
 namespace {
 
 constexpr std::size_t kMaxBytesOfChecksum = 71;  // "sha256:" and 64 digits
 
 plan::fs::path kept_directory(const plan::Node& node, const std::string& version) {
-  return node.executor.dir / "releases" / version;
+  return kept_binary_file(node.executor.dir, version).parent_path();
 }
 
 plan::fs::path checksum_file(const plan::Node& node, const std::string& version) {
@@ -40,22 +40,12 @@ bool keeps_binaries(const plan::Node& node) {
   return !platform::traits_of(node.executor).uses_images;
 }
 
-// Returns an empty string if there is none.
-base::Result<std::string> read_checksum(platform::Executor& executor,
-                                        const plan::Node& node,
-                                        const std::string& version) {
-  const auto text = executor.read_file(checksum_file(node, version));
-  if (text) return std::string(base::trim(*text));
-  if (text.error().code != base::ErrorCode::not_found) return text.error();
-  return std::string();
-}
-
 // Returns how the binary differs from what natsctl has kept, or an empty string.
 base::Result<std::string> find_binary_difference(platform::Executor& executor,
                                                  const plan::Node& node,
                                                  const std::string& version) {
   if (!keeps_binaries(node)) return std::string();
-  const auto recorded = TRY(read_checksum(executor, node, version));
+  const auto recorded = TRY(read_kept_checksum(executor, node, version));
   const auto actual = executor.digest(version);
   if (actual == recorded) return std::string();
   const auto binary = TRY(executor.binary_path(version));
@@ -75,6 +65,25 @@ base::Result<std::string> find_binary_difference(platform::Executor& executor,
 }
 
 }  // namespace
+
+plan::fs::path kept_binary_file(const plan::fs::path& directory, const std::string& version) {
+  return directory / "releases" / version / "nats-server";
+}
+
+base::Result<std::string> read_kept_checksum(platform::Executor& executor,
+                                             const plan::Node& node,
+                                             const std::string& version) {
+  const auto text = executor.read_file(checksum_file(node, version));
+  if (text) return std::string(base::trim(*text));
+  if (text.error().code != base::ErrorCode::not_found) return text.error();
+  return std::string();
+}
+
+bool is_kept_with_package(platform::Executor& executor,
+                          const plan::Node& node,
+                          const std::string& version) {
+  return static_cast<bool>(executor.change_time(kept_directory(node, version) / "package.deb"));
+}
 
 base::Result<void> verify_kept_binary(platform::Executor& executor,
                                       const plan::Node& node,

@@ -25,7 +25,8 @@ std::string command_of_change(const RunState& state, const HistoryEntry::Texts& 
     return kRollbackCommand;
   if (state.command != "upgrade") return state.command;
   const auto change = playbook::release_change_of(state.steps);
-  if (change == playbook::ReleaseChange::none) return state.playbook;
+  // A restart installs the version of a changed Pod template.
+  if (change == playbook::ReleaseChange::none && from.empty()) return state.playbook;
   const auto target = nats::Version::parse(state.release);
   const bool goes_back = std::ranges::any_of(from, [&](const auto& text) {
     const auto version = nats::Version::parse(text);

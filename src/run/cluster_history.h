@@ -2,7 +2,7 @@
 #pragma once
 
 #include "platform/executor.h"
-#include "run/history_entry.h"
+#include "run/stored_change.h"
 
 #include <map>
 #include <optional>
@@ -25,7 +25,9 @@ struct HistoryCopy {
   std::vector<std::string> members = {};   // the Pods of a StatefulSet share a store
   std::vector<HistoryEntry> entries = {};  // in the order in which they were last written
   bool is_readable = false;
+  std::map<std::string, ChangeAnnotations> annotations = {};  // by the first run of the change
 
+  ChangeAnnotations annotations_of(const HistoryEntry& change) const;
   const HistoryEntry* find(const HistoryEntry& claim) const;  // see is_same_claim(); may be nullptr
 };
 
@@ -41,6 +43,9 @@ struct ClusterHistory {
 
   // Returns whether two copies make this claim, or the only one does.
   bool is_confirmed(const HistoryEntry& claim) const;
+
+  // Returns the number that most copies give the change, or 0 if none has it.
+  std::int64_t number_of(const HistoryEntry& change) const;
 
   // Returns the latest state of the claim. Each copy that has it says whether its own servers were touched.
   HistoryEntry merge(const HistoryEntry& claim) const;
@@ -59,20 +64,28 @@ bool is_same_claim(const HistoryEntry& one, const HistoryEntry& other);
 // Returns whether the entry is that of a reload, or of the rollback of one.
 bool changes_config(const HistoryEntry& entry);
 
-// Merges the copies of all members. Fails only if none can be read.
+// Merges the copies of all members, and numbers the changes of an earlier natsctl. Fails only if no copy
+// can be read.
 base::Result<ClusterHistory> read_history(const plan::Plan& plan, platform::Executors& executors);
 
-// Adds the entries to the copy of each member but those in `skipped`. Returns the errors by member.
+using PreviousBuilds = std::map<std::string, PreviousBuild>;  // by member
+
+// Adds the entries to the copy of each member but those in `skipped`. A new change gets the next number.
+// `builds` belong to the last entry. Returns the errors by member.
 std::map<std::string, base::Error> write_history(const plan::Plan& plan,
                                                  platform::Executors& executors,
                                                  const std::vector<HistoryEntry>& entries,
-                                                 const std::vector<std::string>& skipped = {});
+                                                 const std::vector<std::string>& skipped = {},
+                                                 const PreviousBuilds& builds = {});
 
 // Deletes the copy of a server that ceases to exist.
 base::Result<void> erase_history(platform::Executor& executor);
 
 // Returns the document with `entry` in place of an earlier state of that change. Drops invalid lines,
-// and the oldest entries beyond the limits, except for the last change of version. No I/O.
-std::string with_history_entry(const std::string& document, const HistoryEntry& entry);
+// and the oldest entries beyond the limits, except for the last change of version. An annotation that the
+// change already has stays. No I/O.
+std::string with_history_entry(const std::string& document,
+                               const HistoryEntry& entry,
+                               ChangeAnnotations annotations = {});
 
 }  // namespace run

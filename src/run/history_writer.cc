@@ -4,11 +4,14 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "release/complete_releases.h"
+#include "release/kept_binary.h"
 #include "run/change_of_run.h"
-#include "run/cluster_history.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include <fmt/format.h>
@@ -29,6 +32,22 @@ bool continues_change(const RunState& state, const HistoryEntry& earlier) {
   return earlier.to == own.to && earlier.config_backup == own.config_backup &&
          state.predecessor->playbook == state.playbook &&
          (own.config_backup.empty() || own.command == earlier.command);
+}
+
+// A binary has been kept by now. An image is known only while the server runs it.
+std::optional<PreviousBuild> find_previous_build(const RunnerContext& context,
+                                                 const plan::Node& node,
+                                                 const std::string& version) {
+  auto& executor = *context.executors.at(node.name);
+  if (!platform::traits_of(node.executor).uses_images) {
+    const auto digest = release::read_kept_checksum(executor, node, version);
+    if (!digest || digest->empty()) return std::nullopt;
+    return PreviousBuild{.version = version, .digest = *digest, .directory = node.executor.dir};
+  }
+  if (release::running_version(node, context.poller.cached()) != version) return std::nullopt;
+  const auto facts = executor.facts();
+  if (!facts || !facts->running) return std::nullopt;
+  return PreviousBuild{.version = version, .image = facts->running->image};
 }
 
 }  // namespace
@@ -78,6 +97,23 @@ void HistoryWriter::collect_facts() {
   if (facts.handover || !facts.digests.empty()) try_to_record(recorder_, std::move(facts));
 }
 
+void HistoryWriter::find_previous_builds() {
+  const auto& state = recorder_.state();
+  const auto change = change_of(state);
+  std::vector<const plan::Node*> nodes;
+  for (const auto& node : context_.plan.nodes) {
+    if (std::ranges::contains(change.from, state.version_before(node.name)) &&
+        !previous_builds_.contains(node.name))
+      nodes.push_back(&node);
+  }
+  std::mutex mutex;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const auto build = find_previous_build(context_, node, state.version_before(node.name));
+    const std::lock_guard lock(mutex);
+    if (build) previous_builds_[node.name] = *build;
+  });
+}
+
 std::string HistoryWriter::write(std::optional<Reason> result,
                                  const std::vector<std::string>& skipped) {
   std::vector<HistoryEntry> entries;
@@ -85,7 +121,9 @@ std::string HistoryWriter::write(std::optional<Reason> result,
   entries.push_back(change_of(recorder_.state(), result));
   entries.back().updated = context_.clock.wall();
 
-  const auto errors = write_history(context_.plan, context_.lease_executors, entries, skipped);
+  if (!result) find_previous_builds();
+  const auto errors =
+      write_history(context_.plan, context_.lease_executors, entries, skipped, previous_builds_);
   if (errors.empty()) return {};
   std::vector<std::string> nodes;
   nodes.reserve(errors.size());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "run/cluster_history.h"
 #include "run/exit_code.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
@@ -32,6 +33,7 @@ class HistoryWriter {
  private:
   void collect_facts();
   std::vector<std::string> find_new_digests();
+  void find_previous_builds();
   std::string write(std::optional<Reason> result, const std::vector<std::string>& skipped);
 
   RunnerContext& context_;
@@ -39,7 +41,8 @@ class HistoryWriter {
   std::optional<std::size_t> written_facts_;  // their number at the last update()
   bool has_sought_predecessor_ = false;
   std::optional<HistoryEntry> superseded_;  // another change, which this run has ended
-  std::set<std::string> identified_;        // the members whose digest has been looked up
+  PreviousBuilds previous_builds_;
+  std::set<std::string> identified_;  // the members whose digest has been looked up
 };
 
 }  // namespace run

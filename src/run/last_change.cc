@@ -114,4 +114,32 @@ base::Result<HistoryEntry> find_last_change(const ClusterHistory& history, base:
   return change;
 }
 
+base::Result<HistoryEntry> find_numbered_change(const ClusterHistory& history,
+                                                std::int64_t number) {
+  bool is_listed = false;
+  std::vector<HistoryEntry> agreed;
+  for (const auto& claim : history.entries) {
+    if (history.number_of(claim) != number) continue;
+    is_listed = true;
+    const auto change = history.merge(claim);
+    const auto agrees = [&](const HistoryCopy& copy) {
+      return copy.find(change) != nullptr && copy.annotations_of(change).number == number;
+    };
+    const auto agrees_if_touched = [&](const HistoryCopy& copy) {
+      return agrees(copy) ||
+             std::ranges::find_first_of(copy.members, change.servers) == copy.members.end();
+    };
+    if (std::ranges::count_if(history.copies, agrees) >= (history.copies.size() == 1 ? 1 : 2) &&
+        std::ranges::all_of(history.copies, agrees_if_touched))
+      agreed.push_back(change);
+  }
+  if (agreed.size() == 1) return agreed.front();
+  if (is_listed)
+    return base::Error(base::ErrorCode::refused,
+                       fmt::format("the servers disagree about change {}", number));
+  return base::Error(
+      base::ErrorCode::not_found,
+      fmt::format("the history has no change {}; natsctl runs CLUSTER lists the numbers", number));
+}
+
 }  // namespace run

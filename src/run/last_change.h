@@ -21,4 +21,9 @@ inline constexpr auto kMaxClockSkew = std::chrono::minutes(15);
 // - No copy dates its last change after `now`.
 base::Result<HistoryEntry> find_last_change(const ClusterHistory& history, base::WallTime now);
 
+// Returns the change with that number. Fails with ErrorCode::not_found if there is none, and with
+// ErrorCode::refused unless the copy of each server that it touched has it under that number, as do at
+// least two copies if there are several.
+base::Result<HistoryEntry> find_numbered_change(const ClusterHistory& history, std::int64_t number);
+
 }  // namespace run

@@ -29,13 +29,12 @@ bool was_rolled_back(const HistoryEntry& entry) {
          entry.result == id_of(Reason::failed_and_rolled_back);
 }
 
-// Returns whether the change accounts for a server that runs `version`.
+}  // namespace
+
 bool may_leave_version(const HistoryEntry& change, const std::string& version) {
   if (version == change.to) return !was_rolled_back(change);
   return !change.has_succeeded() && std::ranges::contains(change.from, version);
 }
-
-}  // namespace
 
 std::string name_of_change(const HistoryEntry& entry) {
   return fmt::format("the {}{} by {} (run {})",

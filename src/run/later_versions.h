@@ -29,6 +29,9 @@ findings::Findings check_later_versions(const ClusterHistory& history,
 // Returns "the reload by bob@desktop (run 20270109-101502-prod-1abf67)".
 std::string name_of_change(const HistoryEntry& entry);
 
+// Returns whether the change of version accounts for a server that runs `version`.
+bool may_leave_version(const HistoryEntry& change, const std::string& version);
+
 // Returns whether the entry is that of a completed rollback, or of a run that has been rolled back.
 bool is_undone(const HistoryEntry& entry);
 

@@ -45,6 +45,15 @@ TEST_SUITE("controller") {
     expect(release, "Current");
   }
 
+  TEST_CASE("controller: the history has its upgrade, the Kubernetes user and the previous image") {
+    HelmRelease release({.clients = 1});
+    release.commit({.tag = "2.14.5"});
+    expect(release, "Current");
+    const auto text = release.kubernetes.stateful_set()["metadata"]["annotations"].dump();
+    for (const auto* part : {R"(\"command\":\"upgrade\")", R"([\"deployer ()", R"(nats:2.14.4)"})
+      CHECK_MESSAGE(text.contains(part), text);
+  }
+
   TEST_CASE("controller: a changed password is refused before any server gets it") {
     for (const auto place :
          {PasswordIn::config, PasswordIn::mounted_secret, PasswordIn::variable}) {

@@ -6,6 +6,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
 #include "commands/advisory_text.h"
+#include "commands/known_builds.h"
 #include "commands/operations/operation.h"
 #include "commands/partial_upgrade.h"
 #include "commands/previous_run.h"
@@ -121,6 +122,7 @@ class RollingChange final : public Operation {
                 : "") +
            output::overview_of_run(
                review.plan, review.preview, review.now, details, settings.terminal()) +
+           output::overview_row("installs", describe_known_builds(session), settings.terminal()) +
            output::overview_row(
                "security", describe_advisory_change(review.advisories()), settings.terminal()) +
            output::overview_row("catalog",

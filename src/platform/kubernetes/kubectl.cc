@@ -161,6 +161,7 @@ Result<std::string> Kubectl::path_of(const std::string& kind, const std::string&
   const auto resource = base::lower(kind) + "s";
   const auto group = api_group_of(resource);
   if (resource == "nodes") return "/api/v1/nodes/" + base::url_encode(name);
+  if (resource == "selfsubjectreviews") return "/apis/authentication.k8s.io/v1/" + resource;
   const auto own_namespace = TRY(name_space());
   return fmt::format("{}/v1/namespaces/{}/{}{}",
                      group.empty() ? "/api" : "/apis/" + group,

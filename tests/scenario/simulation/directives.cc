@@ -23,10 +23,10 @@ fs::path binary_of(const std::string& version) {
   return fs::absolute("bin") / version / "nats-server";
 }
 
-void publish_release(const std::string& version) {
+void publish_release(const std::string& version, const std::string& defect) {
   for (const std::string cpu : {"amd64", "arm64"}) {
     const auto name = fmt::format("nats-server-v{}-linux-{}", version, cpu);
-    Binary{version}.write(fmt::format("mirror/v{}/{}/nats-server", version, name));
+    Binary{version, defect}.write(fmt::format("mirror/v{}/{}/nats-server", version, name));
     const auto script = fmt::format(
         "cd mirror/v{0} && tar --mtime @0 -czf {1}.tar.gz {1} && sha256sum *.tar.gz >SHA256SUMS",
         version,
@@ -143,7 +143,7 @@ bool Scenario::change_file(const Words& words) {
   } else if (words[0] == "remove") {
     CHECK(fs::remove_all(words.at(1)) > 0);
   } else if (words[0] == "release") {
-    publish_release(words[1]);
+    publish_release(words[1], option(words, "defect"));
     variables_.emplace_back("NATSCTL_RELEASE_MIRROR", "https://mirror.example");
   } else if (words[0] == "binary") {
     Binary{words.at(2), option(words, "defect")}.write(words[1]);

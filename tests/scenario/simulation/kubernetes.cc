@@ -165,6 +165,8 @@ net::HttpResponse Kubernetes::respond(const net::HttpRequest& request) {
   if (path == "/version") return {.status = 200, .body = R"({"minor":"34"})"};
   if (path.ends_with("accessreviews"))
     return {.status = 200, .body = R"({"status":{"allowed":true}})"};
+  if (path.ends_with("selfsubjectreviews"))
+    return {.status = 201, .body = R"({"status":{"userInfo":{"username":"deployer"}}})"};
   if (path.starts_with("/api/v1/nodes")) return {.status = 200, .body = "{}"};
 
   const auto key = path.substr(path.find("/default/") + std::string_view("/default/").size());

@@ -7,6 +7,7 @@
 #include "rehearsal/cluster_snapshot.h"
 #include "run/journal.h"
 #include "run/journal_format.h"
+#include "run/stored_change.h"
 #include "tests/unit/formats/released.h"
 
 #include <algorithm>
@@ -129,6 +130,14 @@ TEST_SUITE("format numbers") {
     Keys keys;
     add_keys(keys, "entry", to_json(make_full_history_entry()));
     check_keys(fmt::format("history-{}", run::kHistoryFormat), keys);
+  }
+
+  TEST_CASE("a line of the history has the keys of its format number") {
+    const run::StoredChange change{make_full_history_entry(),
+                                   {.previous = {.version = "2.15.1"}, .planned = {""}}};
+    Keys keys;
+    add_keys(keys, "entry", to_json(change));
+    check_keys(fmt::format("history-{}", run::kStoredChangeFormat), keys);
   }
 
   TEST_CASE("the target of a run has the keys of its format number") {

@@ -8,6 +8,7 @@
 #include "run/journal_format.h"
 #include "run/provisions/demand.h"
 #include "run/run_state.h"
+#include "run/stored_change.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/formats/released.h"
 
@@ -158,9 +159,9 @@ TEST_SUITE("released files") {
     const auto lines = released::read_lines(released::path_of("history-1", "history.jsonl"));
     REQUIRE(lines.size() > 1);
     for (const auto& line : lines) {
-      const auto entry = run::history_entry_from_json(line);
-      REQUIRE(entry);
-      CHECK(find_loss(line, to_json(*entry)) == std::string());
+      const auto change = run::stored_change_from_json(line);
+      REQUIRE(change);
+      CHECK(find_loss(line, to_json(change->entry)) == std::string());
     }
   }
 

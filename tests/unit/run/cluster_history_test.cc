@@ -3,6 +3,8 @@
 
 #include "base/text.h"
 #include "run/change_of_run.h"
+#include "run/last_change.h"
+#include "run/outside_changes.h"
 #include "tests/unit/run/runner_fixture.h"
 
 #include <doctest/doctest.h>
@@ -104,6 +106,65 @@ TEST_CASE("the servers and the journal have the same facts about a run") {
   expected.updated = history.entries.front().updated;
   CHECK(to_json(history.entries.front()).dump() == to_json(expected).dump());
   CHECK(expected.result == "succeeded");
+}
+
+TEST_CASE("the changes of format 1 keep their numbers, even after older ones are dropped") {
+  runner_fixture::RunnerFixture fixture;
+  const auto last = static_cast<int>(run::kMaxHistoryEntries);
+  for (int number = 1; number <= last; ++number) {
+    const auto line = to_json(numbered_change(number)).dump() + "\n";
+    fixture.executor("A").changes.text += line;
+    if (number != 5) fixture.executor("B").changes.text += line;  // it was down
+  }
+  CHECK(history_in(fixture).number_of(numbered_change(6)) == 6);
+
+  REQUIRE(fixture.upgrade().reason == run::Reason::succeeded);
+  const auto history = history_in(fixture);
+  CHECK_FALSE(fixture.executor("A").changes.text.contains("\"run-1\""));
+  for (const auto& copy : history.copies) {
+    CHECK(copy.annotations_of(numbered_change(6)).number == 6);
+    CHECK(copy.annotations_of(copy.entries.back()).number == last + 1);
+  }
+}
+
+TEST_CASE("one copy can neither give a change another number nor make the numbers jump") {
+  runner_fixture::RunnerFixture fixture;
+  auto change = numbered_change(1, "upgrade");
+  change.servers = {"A", "B"};
+  auto& forged = fixture.executor("A").changes.text;
+  forged = fixture.executor("B").changes.text = run::with_history_entry("", change, {.number = 1});
+  CHECK(run::find_numbered_change(history_in(fixture), 1));
+
+  forged = run::with_history_entry(forged, numbered_change(2, "upgrade"), {.number = 500});
+  CHECK_FALSE(run::find_numbered_change(history_in(fixture), 500));
+  REQUIRE(fixture.upgrade().reason == run::Reason::succeeded);
+  const auto history = history_in(fixture);
+  CHECK(history.number_of(history.copy_of("B")->entries.back()) == 2);
+
+  forged = run::with_history_entry("", change, {.number = 7});
+  CHECK_FALSE(run::find_numbered_change(history_in(fixture), 1));
+  CHECK_FALSE(run::find_numbered_change(history_in(fixture), 7));
+}
+
+TEST_CASE("a forged image or directory of the previous build reads as none") {
+  const run::StoredChange change{
+      numbered_change(1),
+      {.previous = {
+           .version = "2.10.27", .digest = "x", .directory = "relative", .image = "--privileged"}}};
+  const auto read = run::stored_change_from_json(to_json(change));
+  REQUIRE(read);
+  const auto& previous = read->annotations.previous;
+  CHECK(previous.digest + previous.directory + previous.image == std::string());
+}
+
+TEST_CASE("without a history, the older release that a runbook has kept shows its upgrade") {
+  runner_fixture::RunnerFixture fixture;
+  const auto changes = run::find_outside_changes(
+      history_in(fixture),
+      {{"A", "2.10.29", {"2.10.27", "2.10.29"}}, {"B", "2.10.27", {"2.10.27", "2.10.29"}}});
+  REQUIRE(changes.size() == 1);
+  CHECK(changes.front().from == "2.10.27");
+  CHECK(changes.front().servers == std::vector<std::string>{"A"});
 }
 
 TEST_CASE("a run that changes nothing leaves no entry") {

@@ -107,6 +107,7 @@ ApiResponse respond(FakeCluster& cluster, const ApiRequest& request) {
   const auto body = parsed ? *parsed : Json();
   if (target == "/version") return {.body = cluster.setting("version")};
   if (target.ends_with("/selfsubjectaccessreviews")) return review_access(cluster, body);
+  if (target.contains("/selfsubjectreviews")) return failure(404, "as before Kubernetes 1.28");
   cluster.work();
   const auto path = target.substr(0, target.find('?'));
   const auto parts = base::split(path.substr(path.find("namespaces/")), '/');
