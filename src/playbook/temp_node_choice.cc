@@ -66,8 +66,12 @@ bool only_gives_access(const plan::Plan& plan,
   if (!can_give_access(plan, view)) return false;
   if (runs_temp_node(plan, view) || plan::is_watched_through_temp_node(plan)) return true;
   const auto& temp = *plan.temp_node;
+  // The last server of a JetStream cluster needs the access to remove its lost peers.
+  const auto& first = plan.nodes.front();
+  const bool is_last_peer = !may_take_clients && plan.nodes.size() == 1 && first.route &&
+                            view.nodes.contains(first.name) && view.nodes.at(first.name).jetstream;
   if (temp.use != plan::TempNode::Use::automatic ||
-      plan.nodes_of_cluster(plan.cluster_of(temp.node.name)).size() == 1)
+      (plan.nodes_of_cluster(plan.cluster_of(temp.node.name)).size() == 1 && !is_last_peer))
     return false;
 
   // If the node cannot both take clients and provide system account access, prefer access, which
