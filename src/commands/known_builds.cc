@@ -177,11 +177,12 @@ class BuildFinder {
   const run::ClusterHistory history_;
 };
 
-std::vector<const plan::Node*> members_to_change(const plan::Plan& plan,
-                                                 const cluster::Snapshot& now) {
+std::vector<const plan::Node*> members_to_stage(const plan::Plan& plan,
+                                                const cluster::Snapshot& now) {
   std::vector<const plan::Node*> nodes;
   for (const auto& node : plan.nodes) {
-    if (plan.is_selected(node.name) && release::running_version(node, now) != plan.release.version)
+    if (release::gets_release(plan, node) &&
+        release::running_version(node, now) != plan.release.version)
       nodes.push_back(&node);
   }
   return nodes;
@@ -193,7 +194,7 @@ void use_builds(Session& session, Wanted wanted) {
   const auto now = session.poller->fetch();
   // One member at a time, because an image may come from the executor of another.
   for (auto& node : session.plan.nodes) {
-    if (std::ranges::contains(members_to_change(session.plan, now), &node))
+    if (std::ranges::contains(members_to_stage(session.plan, now), &node))
       node.release = finder.find_release(node);
   }
 }
@@ -229,10 +230,10 @@ findings::Findings check_known_builds(const Session& session, const Review& revi
   const auto& version = session.plan.release.version;
   const BuildFinder finder(session, wanted);
   findings::Findings found;
-  for (const auto* node : members_to_change(review.plan, review.now)) {
+  for (const auto* node : members_to_stage(review.plan, review.now)) {
     const auto build = finder.look_up(*node);
-    if (!build || platform::traits_of(node->executor).uses_images ||
-        session.plan.find(node->name)->release)
+    if (!build || !review.plan.is_selected(node->name) ||
+        platform::traits_of(node->executor).uses_images || session.plan.find(node->name)->release)
       continue;
     auto& executor = *session.executors.at(node->name);
     const auto& release = review.plan.release_of(*node);
@@ -258,13 +259,18 @@ findings::Findings check_known_builds(const Session& session, const Review& revi
 }
 
 std::string describe_known_builds(const Session& session) {
+  const auto wanted = wanted_by(session.settings.command, session.plan.release);
+  if (wanted == Wanted::nothing || !session.source.names_release()) return {};
+  // By now, Node::release also has the downloads.
+  const BuildFinder finder(session, wanted);
   std::set<std::string> builds;
-  for (const auto& node : session.plan.nodes) {
-    if (!node.release) continue;
-    const auto digest = std::string(kDigestPrefix) + node.release->sha256;
-    builds.insert(node.release->image.empty()
+  for (const auto* node : members_to_stage(session.plan, session.poller->cached())) {
+    const auto release = finder.find_release(*node);
+    if (!release) continue;
+    const auto digest = std::string(kDigestPrefix) + release->sha256;
+    builds.insert(release->image.empty()
                       ? "the kept binary " + digest.substr(0, kBytesOfShortDigest)
-                      : "the image " + node.release->image);
+                      : "the image " + release->image);
   }
   return base::first_few({builds.begin(), builds.end()}, kMaxNamedBuilds);
 }

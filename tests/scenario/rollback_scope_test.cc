@@ -27,10 +27,10 @@ void edit_last_entry(simulation::Scenario& scenario,
   auto& text = scenario.world().hosts.at(host).history.text;
   const auto json = base::Json::parse(base::split(base::trim(text), '\n').back());
   REQUIRE(json);
-  auto entry = run::history_entry_from_json(*json);
-  REQUIRE(entry);
-  edit(*entry);
-  text = run::with_history_entry(text, *entry);
+  auto change = run::stored_change_from_json(*json);
+  REQUIRE(change);
+  edit(change->entry);
+  text = run::with_history_entry(text, change->entry);
 }
 
 constexpr const char* kUpgradedCluster = R"(
