@@ -14,9 +14,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-// One more than S2 allows, so that a frame always fits. Only the pages that are used count as memory.
-constexpr std::size_t kFrameRoom = 4 * 1024 * 1024 + 1;
-
 Error incomplete_archive() {
   return {ErrorCode::protocol, "the archive is incomplete"};
 }
@@ -29,9 +26,7 @@ void append_little_endian(std::string& out, std::size_t value, std::size_t bytes
 }  // namespace
 
 ArchiveInput::ArchiveInput(ReadChunk read_chunk, OnProgress on_progress)
-    : read_chunk_(std::move(read_chunk)),
-      on_progress_(std::move(on_progress)),
-      frame_(std::make_unique_for_overwrite<char[]>(kFrameRoom)) {}
+    : read_chunk_(std::move(read_chunk)), on_progress_(std::move(on_progress)) {}
 
 Result<std::span<char>> ArchiveInput::read_compressed(std::size_t max_size) {
   if (compressed_.empty() && !has_ended_) {
@@ -55,14 +50,12 @@ Result<void> ArchiveInput::decode_frame() {
     left = left << 8U | static_cast<unsigned char>(head[i]);
 
   // The decoder returns the content at once, after the frame's last byte.
-  std::size_t size = 0;
   for (std::span<char> input(head);; left -= input.size()) {
-    size = TRY(decoder_.read(input, {frame_.get(), kFrameRoom}));
+    frame_ = unread_ = TRY(decoder_.read_in_place(input));
     if (left == 0) break;
     input = TRY(read_compressed(left));
   }
-  unread_ = {frame_.get(), size};
-  decoded_ += size;
+  decoded_ += frame_.size();
   return on_progress_ ? on_progress_(decoded_) : Result<void>();
 }
 
@@ -102,8 +95,8 @@ Result<void> ArchiveInput::skip(std::uint64_t size) {
 }
 
 CutPoint ArchiveInput::cut_point() const {
-  const char* const start = frame_.get();
-  return {.kept = before_frame_, .plain = std::string(start, std::to_address(unread_.begin()))};
+  return {.kept = before_frame_,
+          .plain = std::string(frame_.substr(0, frame_.size() - unread_.size()))};
 }
 
 std::string to_s2_frames(std::string_view plain) {

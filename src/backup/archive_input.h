@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -69,8 +68,8 @@ class ArchiveInput {
   Checksum before_frame_;
 
   base::S2Reader decoder_;
-  const std::unique_ptr<char[]> frame_;  // the content of the latest frame
-  std::string_view unread_;              // the end of `frame_`
+  std::string_view frame_;   // the content of the latest frame, in `decoder_`
+  std::string_view unread_;  // the end of `frame_`
   std::uint64_t decoded_ = 0;
   std::string joined_;  // for a read() that spans frames
 };

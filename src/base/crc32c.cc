@@ -32,10 +32,7 @@ constexpr Tables make_tables() {
 
 constexpr Tables kTables = make_tables();
 
-}  // namespace
-
-std::uint32_t crc32c(std::string_view bytes) {
-  std::uint32_t crc = 0xFFFFFFFF;
+std::uint32_t update_with_tables(std::uint32_t crc, std::string_view bytes) {
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
   for (; end - at >= static_cast<std::ptrdiff_t>(kStep); at += kStep) {
@@ -51,7 +48,32 @@ std::uint32_t crc32c(std::string_view bytes) {
   }
   for (; at != end; ++at)
     crc = (crc >> 8U) ^ kTables[0][(crc ^ static_cast<unsigned char>(*at)) & 0xFFU];
-  return ~crc;
+  return crc;
+}
+
+#ifdef __x86_64__
+// Consumes all of `bytes` but the last few.
+[[gnu::target("sse4.2")]] std::uint32_t update_with_sse(std::uint64_t crc,
+                                                        std::string_view& bytes) {
+  const auto size = bytes.size() / kStep * kStep;
+  for (std::size_t at = 0; at < size; at += kStep) {
+    std::uint64_t eight = 0;
+    std::memcpy(&eight, bytes.data() + at, kStep);
+    crc = __builtin_ia32_crc32di(crc, eight);
+  }
+  bytes.remove_prefix(size);
+  return static_cast<std::uint32_t>(crc);
+}
+#endif
+
+}  // namespace
+
+std::uint32_t crc32c(std::string_view bytes) {
+  std::uint32_t crc = 0xFFFFFFFF;
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("sse4.2")) crc = update_with_sse(crc, bytes);
+#endif
+  return ~update_with_tables(crc, bytes);
 }
 
 }  // namespace base

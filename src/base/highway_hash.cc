@@ -11,69 +11,83 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);
 
-std::array<std::uint64_t, 4> load_lanes(const void* packet) {
-  std::array<std::uint64_t, 4> lanes{};
-  std::memcpy(lanes.data(), packet, sizeof lanes);
-  return lanes;
+using Vector [[gnu::vector_size(32)]] = std::uint64_t;
+using ByteVector [[gnu::vector_size(32)]] = unsigned char;
+
+// Adds a fixed permutation of the bytes in each half of `from` to `to`.
+[[gnu::always_inline]] inline void zipper_merge(const Vector& from, Vector& to) {
+  const auto bytes = reinterpret_cast<ByteVector>(from);
+  // clang-format off
+  to += reinterpret_cast<Vector>(__builtin_shufflevector(bytes, bytes,
+      3, 12, 2, 5, 14, 1, 15, 0, 11, 4, 10, 13, 9, 6, 8, 7,
+      19, 28, 18, 21, 30, 17, 31, 16, 27, 20, 26, 29, 25, 22, 24, 23));
+  // clang-format on
 }
 
-// Adds a fixed permutation of the 16 bytes in `from` to the two lanes at `to`.
-void zipper_merge(const std::uint64_t* from, std::uint64_t* to) {
-  const auto low = from[0];
-  const auto high = from[1];
-  to[0] += (((low & 0xff000000) | (high & 0xff00000000)) >> 24U) |
-           (((low & 0xff0000000000) | (high & 0xff000000000000)) >> 16U) | (low & 0xff0000) |
-           ((low & 0xff00) << 32U) | ((high & 0xff00000000000000) >> 8U) | (low << 56U);
-  to[1] += (((high & 0xff000000) | (low & 0xff00000000)) >> 24U) | (high & 0xff0000) |
-           ((high & 0xff0000000000) >> 16U) | ((high & 0xff00) << 24U) |
-           ((low & 0xff000000000000) >> 8U) | ((high & 0xff) << 48U) | (low & 0xff00000000000000);
+// `state` is a HighwayHash::State.
+[[gnu::always_inline]] inline void mix_packets(void* state, std::string_view packets) {
+  std::array<Vector, 4> vectors{};
+  std::memcpy(vectors.data(), state, sizeof vectors);
+  auto& [v0, v1, mul0, mul1] = vectors;
+  for (std::size_t at = 0; at < packets.size(); at += sizeof(Vector)) {
+    Vector packet{};
+    std::memcpy(&packet, packets.data() + at, sizeof packet);
+    v1 += mul0 + packet;
+    mul0 ^= (v1 & 0xffffffffU) * (v0 >> 32U);
+    v0 += mul1;
+    mul1 ^= (v0 & 0xffffffffU) * (v1 >> 32U);
+    zipper_merge(v1, v0);
+    zipper_merge(v0, v1);
+  }
+  std::memcpy(state, vectors.data(), sizeof vectors);
 }
+
+#ifdef __x86_64__
+[[gnu::target("avx2")]] void mix_packets_with_avx2(void* state, std::string_view packets) {
+  mix_packets(state, packets);
+}
+#endif
 
 }  // namespace
 
 HighwayHash::HighwayHash(const std::array<unsigned char, kKeyBytes>& key) {
-  const auto lanes = load_lanes(key.data());
+  const auto lanes = std::bit_cast<Lanes>(key);
   for (std::size_t i = 0; i < lanes.size(); ++i) {
-    v0_[i] = mul0_[i] ^ lanes[i];
-    v1_[i] = mul1_[i] ^ std::rotl(lanes[i], 32);
+    state_.v0[i] = state_.mul0[i] ^ lanes[i];
+    state_.v1[i] = state_.mul1[i] ^ std::rotl(lanes[i], 32);
   }
 }
 
-void HighwayHash::update(const Lanes& lanes) {
-  for (std::size_t i = 0; i < lanes.size(); ++i) {
-    v1_[i] += mul0_[i] + lanes[i];
-    mul0_[i] ^= (v1_[i] & 0xffffffff) * (v0_[i] >> 32U);
-    v0_[i] += mul1_[i];
-    mul1_[i] ^= (v0_[i] & 0xffffffff) * (v1_[i] >> 32U);
-  }
-  zipper_merge(v1_.data(), v0_.data());
-  zipper_merge(&v1_[2], &v0_[2]);
-  zipper_merge(v0_.data(), v1_.data());
-  zipper_merge(&v0_[2], &v1_[2]);
+void HighwayHash::update(std::string_view packets) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) return mix_packets_with_avx2(&state_, packets);
+#endif
+  mix_packets(&state_, packets);
 }
 
 void HighwayHash::add(std::string_view bytes) {
   while (!bytes.empty()) {
     if (pending_bytes_ == 0 && bytes.size() >= sizeof(Packet)) {
-      update(load_lanes(bytes.data()));
-      bytes.remove_prefix(sizeof(Packet));
+      const auto whole = bytes.size() / sizeof(Packet) * sizeof(Packet);
+      update(bytes.substr(0, whole));
+      bytes.remove_prefix(whole);
       continue;
     }
     const auto taken = bytes.copy(&pending_[pending_bytes_], sizeof(Packet) - pending_bytes_);
     bytes.remove_prefix(taken);
     pending_bytes_ = (pending_bytes_ + taken) % sizeof(Packet);
-    if (pending_bytes_ == 0) update(load_lanes(pending_.data()));
+    if (pending_bytes_ == 0) update(std::string_view(pending_));
   }
 }
 
 void HighwayHash::update_with_remainder() {
   const auto size = pending_bytes_;
-  for (std::size_t i = 0; i < v0_.size(); ++i) {
-    v0_[i] += (std::uint64_t{size} << 32U) + size;
-    auto halves = std::bit_cast<std::array<std::uint32_t, 2>>(v1_[i]);
+  for (std::size_t i = 0; i < state_.v0.size(); ++i) {
+    state_.v0[i] += (std::uint64_t{size} << 32U) + size;
+    auto halves = std::bit_cast<std::array<std::uint32_t, 2>>(state_.v1[i]);
     for (auto& half : halves)
       half = std::rotl(half, static_cast<int>(size));
-    v1_[i] = std::bit_cast<std::uint64_t>(halves);
+    state_.v1[i] = std::bit_cast<std::uint64_t>(halves);
   }
 
   const auto odd = size % 4;
@@ -87,17 +101,18 @@ void HighwayHash::update_with_remainder() {
     packet[17] = pending_[whole + odd / 2];
     packet[18] = pending_[size - 1];
   }
-  update(load_lanes(packet.data()));
+  update(std::string_view(packet));
 }
 
 std::uint64_t HighwayHash::finish() {
   if (pending_bytes_ > 0) update_with_remainder();
-  for (int round = 0; round < 4; ++round)
-    update({std::rotl(v0_[2], 32),
-            std::rotl(v0_[3], 32),
-            std::rotl(v0_[0], 32),
-            std::rotl(v0_[1], 32)});
-  return v0_[0] + v1_[0] + mul0_[0] + mul1_[0];
+  const auto& [v0, v1, mul0, mul1] = state_;
+  for (int round = 0; round < 4; ++round) {
+    const Lanes rotated = {
+        std::rotl(v0[2], 32), std::rotl(v0[3], 32), std::rotl(v0[0], 32), std::rotl(v0[1], 32)};
+    update(std::string_view(std::bit_cast<Packet>(rotated)));
+  }
+  return v0[0] + v1[0] + mul0[0] + mul1[0];
 }
 
 }  // namespace base

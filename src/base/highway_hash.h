@@ -26,13 +26,17 @@ class HighwayHash {
   using Lanes = std::array<std::uint64_t, 4>;
   using Packet = std::array<char, sizeof(Lanes)>;
 
-  void update(const Lanes& lanes);
+  struct State {
+    Lanes v0{};
+    Lanes v1{};
+    Lanes mul0 = {0xdbe6d5d5fe4cce2f, 0xa4093822299f31d0, 0x13198a2e03707344, 0x243f6a8885a308d3};
+    Lanes mul1 = {0x3bd39e10cb0ef593, 0xc0acf169b5f18a8c, 0xbe5466cf34e90c6c, 0x452821e638d01377};
+  };
+
+  void update(std::string_view packets);  // whole ones only
   void update_with_remainder();
 
-  Lanes v0_{};
-  Lanes v1_{};
-  Lanes mul0_ = {0xdbe6d5d5fe4cce2f, 0xa4093822299f31d0, 0x13198a2e03707344, 0x243f6a8885a308d3};
-  Lanes mul1_ = {0x3bd39e10cb0ef593, 0xc0acf169b5f18a8c, 0xbe5466cf34e90c6c, 0x452821e638d01377};
+  State state_;
   Packet pending_{};
   std::size_t pending_bytes_ = 0;
 };

@@ -5,6 +5,7 @@
 #include "base/s2_block.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace base {
 
@@ -47,7 +48,17 @@ Result<std::size_t> S2Reader::read(std::span<char>& input, std::span<char> room)
     written += fits;
     returned_ += fits;
     if (written == room.size() || input.empty()) return written;
+    TRY(fill(input));
+  }
+}
 
+Result<std::string_view> S2Reader::read_in_place(std::span<char>& input) {
+  TRY(fill(input));
+  return std::string_view(plain_).substr(std::exchange(returned_, plain_.size()));
+}
+
+Result<void> S2Reader::fill(std::span<char>& input) {
+  while (!input.empty() && !has_buffered_output()) {
     if (skip_ > 0) {
       const std::size_t skipped = std::min(skip_, input.size());
       input = input.subspan(skipped);
@@ -63,6 +74,7 @@ Result<std::size_t> S2Reader::read(std::span<char>& input, std::span<char> room)
     if (expected == kHeadBytes) TRY(open_chunk());
     if (chunk_.size() >= kHeadBytes && chunk_.size() == chunk_bytes()) TRY(read_chunk());
   }
+  return {};
 }
 
 std::size_t S2Reader::chunk_bytes() const {
@@ -102,14 +114,15 @@ Result<void> S2Reader::read_chunk() {
   body.remove_prefix(kS2ChecksumBytes);
   if (kind == kS2CompressedChunk) {
     TRY(decompress_block(body, kMaxPlainBytes, plain_));
+    returned_ = 0;
   } else {
     if (body.size() > kMaxPlainBytes) return corrupt_stream();
-    plain_.assign(body.begin(), body.end());
+    plain_.swap(chunk_);
+    returned_ = kHeadBytes + kS2ChecksumBytes;
   }
 
-  returned_ = 0;
   chunk_.clear();
-  if (s2_checksum({plain_.data(), plain_.size()}) != crc) return corrupt_stream();
+  if (s2_checksum(std::string_view(plain_).substr(returned_)) != crc) return corrupt_stream();
   return {};
 }
 

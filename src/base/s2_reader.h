@@ -30,19 +30,24 @@ class S2Reader {
   // means that more input is needed. Fails if the input is not a valid S2 stream.
   Result<std::size_t> read(std::span<char>& input, std::span<char> room);
 
+  // Like read(), but without a copy: consumes `input` up to the end of the next chunk with content, and
+  // returns that content. It is valid until the next call.
+  Result<std::string_view> read_in_place(std::span<char>& input);
+
   bool has_buffered_output() const { return returned_ < plain_.size(); }
 
  private:
   static constexpr std::size_t kHeadBytes = 4;
 
-  std::size_t chunk_bytes() const;  // size of the current chunk, whose header is complete
+  std::size_t chunk_bytes() const;            // size of the current chunk, whose header is complete
+  Result<void> fill(std::span<char>& input);  // until there is output, or no more input
   Result<void> open_chunk();
   Result<void> read_chunk();
 
   std::vector<char> chunk_;      // the incomplete chunk, with its header
   std::size_t skip_ = 0;         // remaining bytes of a skippable chunk
-  std::vector<char> plain_;      // content of the last chunk
-  std::size_t returned_ = 0;     // bytes of plain_ already returned
+  std::vector<char> plain_;      // ends with the content of the last chunk
+  std::size_t returned_ = 0;     // where the output in plain_ begins
   bool has_identifier_ = false;  // the stream identifier was read
 };
 
