@@ -2,7 +2,6 @@
 #include "backup/destination.h"
 
 #include "backup/cluster_access.h"
-#include "backup/restore_checks.h"
 #include "base/text.h"
 #include "base/workers.h"
 #include "cluster/account_names.h"
@@ -63,8 +62,6 @@ class Surveyor {
           stream.saved.id, domain ? find_account(*domain, wanted) : FoundAccount(domain.error()));
     }
     add_streams();
-    for (const auto& stream : backup.streams)
-      note_if_hollow(destination.accounts.at(stream.saved.id), stream.saved.id.name);
     destination.now = std::move(now_);
     destination.lacks_access = lacks_access_;
     return destination;
@@ -152,13 +149,6 @@ class Surveyor {
     return std::shared_ptr<const TargetAccount>(*account);
   }
 
-  void note_if_hollow(const FoundAccount& found, const std::string& name) {
-    if (!found) return;
-    auto& account = **accounts_.at({(*found)->domain, (*found)->id});
-    if (const auto stream = account.streams.find(name); stream != account.streams.end())
-      stream->second.is_hollow = is_hollow(now_, {account.domain, account.name, account.id, name});
-  }
-
   void add_streams() {
     for (const auto& [key, group] : cluster::raft_groups(now_)) {
       const auto account = accounts_.find({group.domain, group.account_id()});
@@ -178,23 +168,6 @@ class Surveyor {
 };
 
 }  // namespace
-
-bool is_hollow(const cluster::Snapshot& now, const StreamId& stream) {
-  const auto servers = servers_of_domain(now, stream.domain);
-  for (const auto* server : servers) {
-    const auto& jsz = server->jetstream->jsz;
-    if (jsz.disabled || (jsz.meta_cluster && jsz.meta_cluster->cluster_size > std::ssize(servers)))
-      return false;
-    for (const auto& account : jsz.account_details) {
-      if ((account.id.empty() ? account.name : account.id) != stream.account_id) continue;
-      for (const auto& replica : account.stream_detail) {
-        const bool is_used = replica.state.last_seq > 0 || !replica.consumer_detail.empty();
-        if (replica.name == stream.name && is_used) return false;
-      }
-    }
-  }
-  return !servers.empty();
-}
 
 Destination survey_destination(const plan::Plan& plan,
                                cluster::Poller& poller,

@@ -17,7 +17,6 @@ namespace backup {
 struct ExistingStream {
   std::optional<nats::StreamState> state = {};  // unset if it has no leader
   std::vector<std::string> subjects = {};
-  bool is_hollow = false;  // see below
 };
 
 struct TargetAccount {
@@ -35,10 +34,6 @@ struct Destination {
   std::map<StreamId, FoundAccount> accounts = {};  // for each stream of the backup
   bool lacks_access = false;  // an account might be found with access to all of them
 };
-
-// Returns whether all servers respond, and none has ever stored a message or a consumer of the stream.
-// A cluster keeps such a stream if its upload is interrupted.
-bool is_hollow(const cluster::Snapshot& now, const StreamId& stream);
 
 // A stream goes to the account with the same ID, or to `into_account` if that is set. A name is enough
 // only if the backup has no public key for the account.

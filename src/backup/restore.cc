@@ -3,6 +3,7 @@
 
 #include "backup/archive_file.h"
 #include "backup/cluster_access.h"
+#include "backup/leftover.h"
 #include "backup/restored_state.h"
 #include "backup/transfers.h"
 #include "base/log.h"
@@ -72,9 +73,12 @@ class Restorer {
     constexpr int kAttempts = 3;
     auto client = TRY(access_.client(stream.target()));
     if (stream.treatment == Treatment::recreate) TRY(remove_leftover(client, stream));
-    TRY(marks_.add(stream));
     for (int attempt = 1;; ++attempt) {
+      TRY(marks_.begin_upload(stream));
       auto uploaded = upload_stream(client, stream, max_payload_, on_progress);
+      if (uploaded) marks_.end_upload(stream);
+      // Whatever has this name is then not from this upload.
+      if (!uploaded && uploaded.error().code == ErrorCode::invalid) marks_.remove(stream);
       if (uploaded || uploaded.error().code != ErrorCode::timeout || attempt == kAttempts)
         return uploaded;
       // A stream's first election can pick a different server than the one that awaits the upload.
@@ -84,11 +88,43 @@ class Restorer {
     }
   }
 
-  // Checks again, because a client may have published since the preview.
+  Result<void> check_leftover(const PlannedStream& stream) {
+    const auto earlier = marks_.find(stream);
+    if (earlier && earlier->upload_began &&
+        is_unused_leftover(
+            poller_.fetch(), stream.target(), *stream.source, *earlier->upload_began))
+      return {};
+    return Error(ErrorCode::refused, "its unfinished copy may be in use, and was kept");
+  }
+
+  // Takes away the leftover's subjects, so that no message can arrive between the last check and the
+  // deletion. Gives them back if one has arrived before.
+  Result<void> close_leftover(StreamClient& client, const PlannedStream& stream) {
+    const auto config = client.fetch_config();
+    const bool takes_messages =
+        config && !(*config)["subjects"].items().empty() && !(*config)["sealed"].boolean();
+    if (!takes_messages) return check_leftover(stream);
+
+    auto fields = config->fields();
+    std::erase_if(fields, [](const auto& field) {
+      return field.first == "republish" || field.first == "subject_transform";
+    });
+    base::Json closed(std::move(fields));
+    closed.set("subjects", std::vector{"_natsctl.leftover." + stream.target().name});
+    auto result = client.update_config(closed);
+    if (result) result = check_leftover(stream);
+    if (result) return {};
+    const base::CleanupScope cleanup;
+    if (const auto reopened = client.update_config(*config); !reopened)
+      return Error(
+          ErrorCode::refused,
+          "its unfinished copy was kept, but may have lost its subjects: " + reopened.error().what);
+    return result;
+  }
+
   Result<void> remove_leftover(StreamClient& client, const PlannedStream& stream) {
-    if (!is_hollow(poller_.fetch(), stream.target()) &&
-        !is_partial_copy(TRY(client.fetch_state()), stream.source->saved))
-      return Error(ErrorCode::refused, "its unfinished copy has changed, and was kept");
+    TRY(check_leftover(stream));  // a client may have used it since the preview
+    TRY(close_leftover(client, stream));
     // If no server runs the stream, none may respond.
     const auto deleted = client.delete_stream();
     if (TRY(wait_until_gone(stream.target()))) return {};

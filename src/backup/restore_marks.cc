@@ -30,14 +30,22 @@ base::Result<base::FileLock> RestoreMarks::lock() const {
                      "another natsctl restore is working on this cluster; wait for it");
 }
 
-bool RestoreMarks::has(const PlannedStream& stream) const {
-  std::error_code failure;
-  return fs::exists(file_of(stream), failure);
+std::optional<EarlierAttempt> RestoreMarks::find(const PlannedStream& stream) const {
+  const auto text = base::read_file(file_of(stream));
+  if (!text) return std::nullopt;
+  const auto began = base::parse_time(*text);
+  if (!began) return EarlierAttempt();
+  return EarlierAttempt{base::current_clock().now() - (base::wall_now() - *began)};
 }
 
-base::Result<void> RestoreMarks::add(const PlannedStream& stream) const {
-  TRY(base::AppendFile::open(file_of(stream)));
-  return {};
+base::Result<void> RestoreMarks::begin_upload(const PlannedStream& stream) const {
+  return base::write_file(
+      file_of(stream), base::format_time(base::wall_now()), base::FileMode::secret);
+}
+
+void RestoreMarks::end_upload(const PlannedStream& stream) const {
+  std::error_code failure;
+  fs::resize_file(file_of(stream), 0, failure);
 }
 
 void RestoreMarks::remove(const PlannedStream& stream) const {

@@ -8,9 +8,8 @@
 
 namespace backup {
 
-// Remembers which streams this machine has begun to restore into a cluster, as an empty file for each.
-// Nothing else tells the leftover of an interrupted restore from a stream that must not be touched.
-// Thread-safe.
+// Remembers which streams this machine has begun to restore into a cluster. Each has a file with the
+// time at which its upload began, which is emptied when the servers confirm that upload. Thread-safe.
 class RestoreMarks {
  public:
   RestoreMarks(fs::path directory, const plan::Plan& plan);
@@ -18,8 +17,11 @@ class RestoreMarks {
   // Keeps out a second restore, which would take the uploads of this one for leftovers.
   base::Result<base::FileLock> lock() const;
 
-  bool has(const PlannedStream& stream) const;
-  base::Result<void> add(const PlannedStream& stream) const;  // REQUIRES: lock()
+  std::optional<EarlierAttempt> find(const PlannedStream& stream) const;
+
+  // These require lock().
+  base::Result<void> begin_upload(const PlannedStream& stream) const;
+  void end_upload(const PlannedStream& stream) const;
   void remove(const PlannedStream& stream) const;
 
  private:

@@ -2,6 +2,7 @@
 #include "backup/restore_plan.h"
 
 #include "backup/inventory.h"
+#include "backup/leftover.h"
 #include "backup/restore_checks.h"
 
 #include <algorithm>
@@ -50,17 +51,22 @@ std::string describe_conflict(const ExistingStream& existing, const OpenedStream
   return {};
 }
 
-void choose_treatment(PlannedStream& stream, bool was_begun, findings::Findings& found) {
-  const auto& saved = stream.source->saved;
-  const auto existing = stream.account->streams.find(saved.id.name);
+void choose_treatment(PlannedStream& stream,
+                      const std::optional<EarlierAttempt>& earlier,
+                      const cluster::Snapshot& now,
+                      findings::Findings& found) {
+  const auto existing = stream.account->streams.find(stream.source->saved.id.name);
   if (existing == stream.account->streams.end()) return;
-  const auto& state = existing->second.state;
-  if (was_begun && (existing->second.is_hollow || (state && is_partial_copy(*state, saved)))) {
-    stream.treatment = Treatment::recreate;
-    return;
+  auto conflict = describe_conflict(existing->second, *stream.source);
+  if (earlier && earlier->upload_began) {
+    if (is_unused_leftover(now, stream.target(), *stream.source, *earlier->upload_began)) {
+      stream.treatment = Treatment::recreate;
+      return;
+    }
+    // New messages may have filled the sequences that the upload did not reach.
+    if (conflict.empty()) conflict = "The stream exists, and its restore was interrupted.";
   }
-  const auto conflict = describe_conflict(existing->second, *stream.source);
-  stream.treatment = was_begun && conflict.empty() ? Treatment::verify : Treatment::keep;
+  stream.treatment = earlier && conflict.empty() ? Treatment::verify : Treatment::keep;
   if (!conflict.empty())
     found.push_back(kStreamExists.at(
         stream.target().path(),
@@ -107,17 +113,10 @@ base::Json apply_changes(base::Json config, const ConfigChanges& changes) {
   return base::Json(std::move(fields));
 }
 
-bool is_partial_copy(const nats::StreamState& existing, const SavedStream& saved) {
-  const auto last = cluster::time_of_message(existing.last_ts);
-  return saved.format == ArchiveFormat::messages && existing.messages > 0 &&
-         existing.last_seq < saved.state.last_seq && last != base::WallTime() &&
-         last <= cluster::time_of_message(saved.state.last_ts);
-}
-
 RestorePlan plan_restore(const OpenedBackup& backup,
                          const Destination& destination,
                          const ConfigChanges& changes,
-                         const std::function<bool(const PlannedStream&)>& was_begun) {
+                         const FindAttempt& find_attempt) {
   RestorePlan planned{.findings = backup.findings};
   std::set<StreamId> targets;
   for (const auto& source : backup.streams) {
@@ -135,7 +134,7 @@ RestorePlan plan_restore(const OpenedBackup& backup,
           "Select one of them with --accounts."));
       continue;
     }
-    choose_treatment(stream, was_begun(stream), planned.findings);
+    choose_treatment(stream, find_attempt(stream), destination.now, planned.findings);
     planned.streams.push_back(std::move(stream));
   }
   findings::append(planned.findings, check_restore(planned.streams, destination.now));

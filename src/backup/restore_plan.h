@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ struct ConfigChanges {
 
 enum class Treatment {
   create,
-  recreate,  // an interrupted restore has left no messages, or only the first ones
+  recreate,  // an interrupted upload has left something that blocks the next; see leftover.h
   verify,    // an interrupted restore has created the stream, but not verified it
   keep,      // the stream exists, and is not touched
 };
@@ -41,6 +42,13 @@ struct PlannedStream {
   std::vector<Patch> patches() const;
 };
 
+// A restore of one stream that this machine has begun, and not finished.
+struct EarlierAttempt {
+  std::optional<base::Time> upload_began = {};  // unset once the servers have confirmed the upload
+};
+
+using FindAttempt = std::function<std::optional<EarlierAttempt>(const PlannedStream&)>;
+
 struct RestorePlan {
   std::vector<PlannedStream> streams = {};  // they point into the backup
   findings::Findings findings = {};
@@ -48,14 +56,9 @@ struct RestorePlan {
 
 base::Json apply_changes(base::Json config, const ConfigChanges& changes);
 
-// `was_begun` tells whether this machine has started to restore a stream, and not finished.
 RestorePlan plan_restore(const OpenedBackup& backup,
                          const Destination& destination,
                          const ConfigChanges& changes,
-                         const std::function<bool(const PlannedStream&)>& was_begun);
-
-// Returns whether a stream has only the first messages of the archive. A server without a cluster
-// keeps them if the restore of a message archive is interrupted.
-bool is_partial_copy(const nats::StreamState& existing, const SavedStream& saved);
+                         const FindAttempt& find_attempt);
 
 }  // namespace backup

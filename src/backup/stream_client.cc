@@ -40,8 +40,8 @@ class ChunkSender {
   Result<Json> finish(std::uint64_t stream_bytes) {
     constexpr std::uint64_t kSlowBytesPerSecond = 10'000'000;
     constexpr std::uint64_t kMaxSeconds = 6 * 3600;
-    TRY(wait_until_at_most(0));
     TRY(connection_.publish(subject_, "", responses_.subject()));
+    TRY(wait_until_at_most(0));
     const std::chrono::seconds reading(std::min(stream_bytes / kSlowBytesPerSecond, kMaxSeconds));
     const auto response = TRY(responses_.pop(kMaxSilence + reading));
     TRY(check(response));
@@ -96,6 +96,15 @@ Result<Json> StreamClient::request(const std::string& verb, const Json& payload)
 
 Result<nats::StreamState> StreamClient::fetch_state() {
   return parse_state(TRY(request("STREAM.INFO"))["state"]);
+}
+
+Result<Json> StreamClient::fetch_config() {
+  return TRY(request("STREAM.INFO"))["config"];
+}
+
+Result<void> StreamClient::update_config(const Json& config) {
+  TRY(request("STREAM.UPDATE", config));
+  return {};
 }
 
 Result<void> StreamClient::delete_stream() {
@@ -165,7 +174,11 @@ Result<nats::StreamState> StreamClient::upload(const Json& description,
   const auto chunk_bytes = std::clamp<std::size_t>(max_payload, 1, kMaxChunkBytes);
   nats::StreamState state;
   const auto send_archive = [&](Inbox& inbox) -> Result<void> {
-    const auto subject = TRY(request("STREAM.RESTORE", description))["deliver_subject"].text();
+    const auto response = request("STREAM.RESTORE", description);
+    if (!response && response.error().code == ErrorCode::refused)
+      return Error(ErrorCode::invalid, response.error().what);
+    if (!response) return response.error();
+    const auto subject = (*response)["deliver_subject"].text();
     // Any client in the account could have sent the response.
     if (!subject.starts_with("$JS.SNAPSHOT.RESTORE." + stream_ + "."))
       return Error(ErrorCode::protocol, "the server did not name a subject for the restore");

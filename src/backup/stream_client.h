@@ -26,6 +26,8 @@ class StreamClient {
       : connection_(std::move(connection)), inboxes_(inboxes), stream_(std::move(stream)) {}
 
   base::Result<nats::StreamState> fetch_state();
+  base::Result<base::Json> fetch_config();
+  base::Result<void> update_config(const base::Json& config);
   base::Result<ConsumerList> list_consumers();
   base::Result<void> list_subjects(const std::function<void(const std::string&)>& on_subject);
   base::Result<void> delete_stream();
@@ -35,8 +37,8 @@ class StreamClient {
   using Receive = std::function<base::Result<void>(const base::Json&, const ReadChunk&)>;
   base::Result<void> download(const Receive& receive);
 
-  // Creates the stream from an archive, and returns its state. The server refuses if the stream
-  // exists. `description` is {"config": …, "state": …}.
+  // Creates the stream from an archive, and returns its state. `description` is {"config": …, "state": …}.
+  // Returns ErrorCode::invalid if the server refuses to begin, as it does if the stream exists.
   base::Result<nats::StreamState> upload(const base::Json& description,
                                          const ReadChunk& read_chunk,
                                          std::size_t max_payload);

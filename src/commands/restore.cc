@@ -128,18 +128,18 @@ class RestoreCommand {
       return backup::survey_destination(
           session().plan, *session().poller, backup_, options_.into_account);
     };
-    const auto was_begun = [&](const backup::PlannedStream& stream) { return marks().has(stream); };
+    const auto attempt = [&](const backup::PlannedStream& stream) { return marks().find(stream); };
     auto destination = survey();
     if (destination.lacks_access && access_.add_access_node()) destination = survey();
-    auto planned = backup::plan_restore(backup_, destination, options_.changes, was_begun);
+    auto planned = backup::plan_restore(backup_, destination, options_.changes, attempt);
 
     // The servers may still be waiting for the rest of an interrupted upload.
     if (std::ranges::any_of(planned.streams, [&](const backup::PlannedStream& stream) {
-          return stream.treatment != Treatment::create && was_begun(stream);
+          return attempt(stream).value_or(backup::EarlierAttempt()).upload_began.has_value();
         })) {
       TRY(base::wait_until({"waiting for an interrupted restore to end", backup::kUploadExpiry},
                            [] { return false; }));
-      planned = backup::plan_restore(backup_, survey(), options_.changes, was_begun);
+      planned = backup::plan_restore(backup_, survey(), options_.changes, attempt);
     }
     TRY(base::check_canceled());
     return planned;
@@ -181,7 +181,9 @@ class RestoreCommand {
                                    base::count_of(session().plan.nodes.size(), "server"));
     return transfer_headline(settings_, session().plan, facts) + overview_of_target(session()) +
            output::overview_row("backup", describe_backup_origin(backup_), terminal) + created +
-           names_row("replaces", paths[Treatment::recreate], " (partly restored before)") +
+           names_row("replaces",
+                     paths[Treatment::recreate],
+                     " (left by an interrupted restore, and unused)") +
            names_row("verifies", paths[Treatment::verify], " (restored before)") +
            names_row("keeps", paths[Treatment::keep], " (already there)") +
            names_row("missing", missing, " (left out of the backup)");

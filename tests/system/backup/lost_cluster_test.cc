@@ -161,7 +161,7 @@ TEST_SUITE("backup: lost cluster") {
       const auto repeated = testbed.natsctl(restore);
       REQUIRE_MESSAGE(repeated.exit_code == 0, repeated.text);
       for (const auto& [name, replicas] : streams)
-        CHECK(client.info(name)["state"]["messages"].integer() == 300);
+        CHECK(client.publish(name + ".next", "") == 301);
     }
   }
 
@@ -170,9 +170,11 @@ TEST_SUITE("backup: lost cluster") {
     REQUIRE(releases.size() >= 2);
     for (std::size_t at = 0; at < releases.size(); ++at) {
       CAPTURE(releases[at].version);
-      LostCluster(releases[at], releases[at], Accounts::of_operator).run();
-      if (at + 1 < releases.size())
-        LostCluster(releases[at], releases[at + 1], Accounts::in_config).run();
+      for (const auto accounts : {Accounts::in_config, Accounts::of_operator}) {
+        CAPTURE(accounts);
+        LostCluster(releases[at], releases[at], accounts).run();
+        if (at + 1 < releases.size()) LostCluster(releases[at], releases[at + 1], accounts).run();
+      }
     }
   }
 }

@@ -205,7 +205,17 @@ TEST_SUITE("backup: standalone") {
 
     const auto elsewhere = restore(empty, {"--state-dir", testbed.path("another-laptop")});
     CHECK(support::finds(expect(run::kRefused, elsewhere).text, "stream-exists"));
-    CHECK(expect(0, restore(empty)).has("partly restored before"));
-    CHECK(empty.messages("LARGE") == kMessages);
+    SUBCASE("unless an application has used the stream") {
+      support::eventually("the server gives up the upload",
+                          [&] { return empty.client.publish("LARGE.new", "keep me") > 0; });
+      const auto messages = empty.messages("LARGE");
+      CHECK(support::finds(expect(run::kRefused, restore(empty)).text, "stream-exists"));
+      expect(0, restore(empty, {"--accept", "stream-exists"}));
+      CHECK(empty.messages("LARGE") == messages);
+    }
+    SUBCASE("with all messages and its subjects") {
+      CHECK(expect(0, restore(empty)).has("left by an interrupted restore"));
+      CHECK(empty.client.publish("LARGE.new", "next") == kMessages + 1);
+    }
   }
 }

@@ -35,8 +35,7 @@ struct Restore {
     for (auto& [name, sample] : destination.now.nodes)
       sample.jetstream = jetstream;
     destination.accounts.emplace(source().saved.id, found);
-    return backup::plan_restore(
-        opened, destination, changes, [&](const auto&) { return was_begun; });
+    return backup::plan_restore(opened, destination, changes, [&](const auto&) { return earlier; });
   }
 
   support::Ids problems() { return support::problem_ids(make_plan().findings); }
@@ -54,7 +53,29 @@ struct Restore {
       std::make_shared<backup::TargetAccount>("", "SHOP", "SHOP", base::Json::object());
   backup::FoundAccount found = std::shared_ptr<const backup::TargetAccount>(account);
   backup::ConfigChanges changes{.replicas = 3};
-  bool was_begun = false;
+  std::optional<backup::EarlierAttempt> earlier;
+};
+
+// An upload has begun a minute ago, and left the first three messages on every server.
+struct Interrupted : Restore {
+  Interrupted() {
+    // By the servers' clocks.
+    const auto began = *base::parse_time(source().saved.state.last_ts) + std::chrono::hours(1);
+    earlier = backup::EarlierAttempt{jetstream->taken - std::chrono::minutes(1)};
+    jetstream->jsz.now = began + std::chrono::minutes(1);
+    jetstream->jsz.meta_cluster->cluster_size = 3;
+    jetstream->jsz.account_details = {
+        {.name = "SHOP",
+         .id = "SHOP",
+         .stream_detail = {{.name = "ORDERS",
+                            .created = base::format_time(began),
+                            .state = source().saved.state,
+                            .consumer_detail = {{.name = "READER", .delivered = {1, 1}}}}}}};
+    replica().state.last_seq = 3;
+    account->streams["ORDERS"].state = replica().state;
+  }
+
+  nats::StreamDetail& replica() { return jetstream->jsz.account_details[0].stream_detail[0]; }
 };
 
 }  // namespace
@@ -146,53 +167,73 @@ TEST_SUITE("restore plan") {
     CHECK(treatment() == Treatment::keep);
   }
 
-  TEST_CASE_FIXTURE(Restore,
-                    "only this machine's unfinished copy without new messages is replaced") {
+  TEST_CASE_FIXTURE(Restore, "a stream whose upload was confirmed is only verified") {
     auto& state = account->streams["ORDERS"].state = source().saved.state;
-    was_begun = true;
+    earlier.emplace();
     CHECK(treatment() == Treatment::verify);
-    state->last_seq = 3;
-    CHECK(treatment() == Treatment::recreate);
-    SUBCASE("begun elsewhere") {
-      was_begun = false;
-    }
-    SUBCASE("with a new message") {
-      state->last_ts = "2099-01-01T00:00:00Z";
-    }
-    SUBCASE("empty, but not hollow") {
-      state = nats::StreamState();
-    }
+    state = nats::StreamState();
     CHECK(treatment() == Treatment::keep);
     CHECK(finds("stream-exists"));
   }
 
-  TEST_CASE_FIXTURE(Restore, "a hollow stream is replaced only after an interrupted restore") {
-    account->streams["ORDERS"].is_hollow = true;
-    CHECK(treatment() == Treatment::keep);
-    was_begun = true;
+  TEST_CASE_FIXTURE(Interrupted, "the unused leftover of an upload is replaced") {
+    SUBCASE("with the first messages") {}
+    SUBCASE("with all messages") {
+      replica().state = source().saved.state;
+    }
+    SUBCASE("empty") {
+      replica().state = {};
+    }
+    SUBCASE("on no server") {
+      jetstream->jsz.account_details.clear();
+    }
+    SUBCASE("unpacked from a tar archive") {
+      source().saved.format = backup::ArchiveFormat::tar;
+      replica().state = source().saved.state;
+      replica().created = "2020-01-01T00:00:00Z";
+    }
     CHECK(treatment() == Treatment::recreate);
     CHECK(problems().empty());
   }
 
-  TEST_CASE_FIXTURE(Restore,
-                    "a stream is hollow if no server can have a message or consumer of it") {
-    for (auto& [name, sample] : servers.nodes)
-      sample.jetstream = jetstream;
-    auto& jsz = jetstream->jsz;
-    jsz.meta_cluster->cluster_size = 3;
-    jsz.account_details = {{.name = "SHOP", .id = "SHOP", .stream_detail = {{.name = "ORDERS"}}}};
-    auto& replica = jsz.account_details[0].stream_detail[0];
-    CHECK(backup::is_hollow(servers, source().saved.id));
-    SUBCASE("a message") {
-      replica.state.last_seq = 1;
+  TEST_CASE_FIXTURE(Interrupted, "a stream that may have other data is never replaced") {
+    SUBCASE("the upload was made elsewhere") {
+      earlier.reset();
     }
-    SUBCASE("a consumer") {
-      replica.consumer_detail.emplace_back();
+    SUBCASE("an older backup was restored since") {
+      replica().created = base::format_time(jetstream->jsz.now);
     }
-    SUBCASE("a server that is down") {
+    SUBCASE("an application has created it since") {
+      replica() = {.name = "ORDERS", .created = base::format_time(jetstream->jsz.now)};
+    }
+    SUBCASE("a new message") {
+      replica().state.last_ts = "2099-01-01T00:00:00Z";
+    }
+    SUBCASE("new messages up to the backup's last sequence") {
+      replica().state = source().saved.state;
+      replica().state.last_ts = "2099-01-01T00:00:00Z";
+      account->streams["ORDERS"].state = replica().state;
+    }
+    SUBCASE("new messages that were removed again") {
+      replica().state = {.last_seq = 3};
+    }
+    SUBCASE("a new consumer") {
+      replica().consumer_detail[0].name = "OTHER";
+    }
+    SUBCASE("a new delivery") {
+      replica().consumer_detail[0].delivered = {2, 3};
+    }
+    SUBCASE("other messages than those of a tar archive") {
+      source().saved.format = backup::ArchiveFormat::tar;
+      replica().state = source().saved.state;
+      replica().state.first_ts = replica().state.last_ts = replica().created =
+          "2020-01-01T00:00:00Z";
+    }
+    SUBCASE("a server is down") {
       servers.nodes.erase("C");
     }
-    CHECK_FALSE(backup::is_hollow(servers, source().saved.id));
+    CHECK(treatment() == Treatment::keep);
+    CHECK(finds("stream-exists"));
   }
 
   TEST_CASE_FIXTURE(Restore,
