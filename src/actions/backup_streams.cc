@@ -40,6 +40,13 @@ findings::Acceptances skip_unhealthy_streams(backup::Inventory& inventory, const
   return accepted;
 }
 
+void record_backup(Context& context,
+                   const std::filesystem::path& root,
+                   const std::string& contents) {
+  context.run.record_findings(
+      {backup::kBackupSaved.at(root.string(), "Backed up and verified " + contents + ".")});
+}
+
 Result<void> back_up_all_streams(Context& context) {
   const auto root = context.plan.policy.jetstream.backup / context.run_id;
   const auto now = TRY(poll_all_streams(context));
@@ -51,9 +58,7 @@ Result<void> back_up_all_streams(Context& context) {
   const auto manifest = TRY(backup::take_backup(context.plan, context.poller, {root, inventory}));
   TRY(findings::refusal(manifest.left_out, accepted));
 
-  context.add_note(fmt::format("backed up and verified {}; to restore them: {}",
-                               backup::count_contents(manifest.streams),
-                               backup::restore_command(context.plan, root)));
+  record_backup(context, root, backup::count_contents(manifest.streams));
   std::vector<std::string> omitted;
   for (const auto& finding : manifest.left_out)
     omitted.push_back(finding.subject);
@@ -78,7 +83,10 @@ Result<void> back_up_stream(Context& context,
   const backup::BackupRequest request{
       .root = root, .inventory = {.streams = {source}}, .selection = {.streams = {stream.path()}}};
   const auto manifest = TRY(backup::take_backup(context.plan, context.poller, request));
-  if (std::ranges::contains(manifest.streams, source.id, &backup::SavedStream::id)) return {};
+  if (std::ranges::contains(manifest.streams, source.id, &backup::SavedStream::id)) {
+    record_backup(context, root, stream.path());
+    return {};
+  }
   return base::Error(base::ErrorCode::io,
                      manifest.left_out.empty() ? "the stream was deleted"
                                                : findings::to_line(manifest.left_out.back()));

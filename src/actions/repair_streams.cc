@@ -100,8 +100,9 @@ class StreamRebuilder {
     const auto root =
         configured.empty() ? context_.run_directory / "backup" : configured / context_.run_id;
     TRY(back_up_stream(context_, stream_, root));
-    restore_command_ = backup::restore_command(context_.plan, root, {stream_.path()});
-    context_.add_note("backup saved; to restore it: " + restore_command_);
+    auto words = backup::restore_arguments({context_.plan.file}, root, {stream_.path()});
+    words.insert(words.begin(), "natsctl");
+    restore_command_ = base::printed_command(std::move(words));
     return {};
   }
 

@@ -14,6 +14,8 @@
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "release/binary_version.h"
+#include "rules/behavior.h"
+#include "run/known_backups.h"
 
 #include <algorithm>
 #include <set>
@@ -81,6 +83,7 @@ class BackupCommand {
         parent_, plan.cluster.empty() ? "cluster" : plan.cluster, base::wall_now()));
     const backup::BackupRequest request{root_, std::move(inventory), options_.selection};
     const auto manifest = TRY(backup::take_backup(plan, *session().poller, request));
+    run::remember_backup(settings_.state_dir, plan, root_);
     found = manifest.left_out;
     if (!binary->empty()) findings::append(found, TRY(try_restore(*binary)));
     return report(manifest, found);
@@ -88,8 +91,12 @@ class BackupCommand {
 
   std::string overview(const backup::Inventory& inventory) {
     std::set<std::string> accounts;
-    for (const auto& stream : inventory.streams)
+    rules::Versions versions;
+    for (const auto& stream : inventory.streams) {
       accounts.insert(stream.id.account);
+      versions.insert(stream.version);
+    }
+    const bool has_new_format = rules::Behavior("message-archives").is_in_any(versions);
     const auto free = base::free_space(parent_);
     const auto facts = fmt::format("{} in {}, {} before compression",
                                    base::count_of(inventory.streams.size(), "stream"),
@@ -99,7 +106,10 @@ class BackupCommand {
            output::overview_row(
                "into",
                parent_.string() + (free ? ", " + base::format_bytes(*free) + " free" : ""),
-               settings_.terminal());
+               settings_.terminal()) +
+           output::overview_row("way back",
+                                has_new_format ? "only 2.15 and later can restore this backup" : "",
+                                settings_.terminal());
   }
 
   // Returns an empty path if there is nothing to try. A binary from a server never runs here (I30).

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands/review.h"
 
-#include "backup/way_back.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
@@ -23,6 +22,7 @@
 #include "commands/rollback_review.h"
 #include "commands/unfinished_run.h"
 #include "commands/unmatched_names.h"
+#include "commands/way_back.h"
 #include "config/authentication_cost.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
@@ -428,16 +428,8 @@ std::string overview_of_target(const Session& session) {
 std::string overview_of(const Session& session, const Review& review, run::Approve approve) {
   const bool has_controller =
       !session.executors.at(review.plan.nodes.front().name)->describe_controller().empty();
-  const auto versions = versions_of(review.path);
-  const auto way_back = backup::describe_way_back(
-      review.plan,
-      {.running = backup::versions_with_streams(review.now),
-       .target = versions.empty() ? review.plan.release.version : versions.back(),
-       .backs_up = playbook::has_effect(review.preview.steps, playbook::Effect::backs_up_streams),
-       .findings = review.findings});
   return operation_for(review).overview(session, review) + overview_of_target(session) +
-         output::overview_row("backup", way_back.backup, session.settings.terminal()) +
-         output::overview_row("way back", way_back.limits, session.settings.terminal()) +
+         overview_of_way_back(session, review) +
          (has_controller
               ? output::wrap(
                     "The natsctl controller manages this StatefulSet. It waits for this "
@@ -511,6 +503,7 @@ Review review_cluster(const Session& session,
   findings::append(review.findings, check_rollback_run(session, review));
   findings::append(review.findings, check_known_builds(session, review));
   findings::append(review.findings, to_findings(session.missing));
+  add_restore_commands(review, session);
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt
   // it.

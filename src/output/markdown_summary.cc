@@ -49,7 +49,7 @@ std::string markdown_summary(const std::vector<run::Event>& events,
   for (const auto& one : summarize(result.state).statements) {
     using run::Topic;
     if (one.tone == run::Tone::warning || one.topic == Topic::path || one.topic == Topic::traffic ||
-        one.topic == Topic::failure || one.topic == Topic::accepted)
+        one.topic == Topic::failure || one.topic == Topic::accepted || one.topic == Topic::way_back)
       text += fmt::format("| {} | {} |\n", one.label(), base::markdown_text(one.text));
   }
   return text;

@@ -1,1 +1,1 @@
-module(run DEPENDS base findings rules plan playbook platform cluster probe clients gates checks actions)
+module(run DEPENDS base findings rules plan playbook platform cluster backup probe clients gates checks actions)

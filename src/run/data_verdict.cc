@@ -35,6 +35,7 @@ struct Comparison {
   std::vector<std::string> differences = {};  // "stream APP/ORDERS no longer exists"; streams first
   std::vector<std::string> unchecked = {};    // not in the counts
   std::vector<std::string> doubts = {};       // about acks that an exit may have erased
+  std::set<std::string> lost = {};
 };
 
 // Returns whether a stream or consumer that no server has reported may still exist.
@@ -67,11 +68,10 @@ std::string describe_acceptance(const findings::Kind* risk) {
   return risk ? " was not verified because " + risk->id + " was accepted" : "";
 }
 
-// Describes how the stream changed, as text to append to its name. Empty if the stream is intact.
-std::string find_stream_difference(const findings::Acceptances& accepted,
-                                   const std::string& key,
-                                   const cluster::JetStreamBaseline& start,
-                                   const cluster::JetStreamBaseline& end) {
+// Describes what the stream has lost, as text to append to its name. Empty if nothing is missing.
+std::string find_stream_loss(const std::string& key,
+                             const cluster::JetStreamBaseline& start,
+                             const cluster::JetStreamBaseline& end) {
   const auto at = end.streams.find(key);
   if (at == end.streams.end()) return " no longer exists";
   const auto& before = start.streams.at(key);
@@ -81,6 +81,14 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
     return fmt::format(": last sequence was {}, now {}", before.last_seq, now.last_seq);
   if (now.removed > 0)
     return fmt::format(": {} deleted or lost", base::count_of(now.removed, "message"));
+  return {};
+}
+
+// Describes why a stream without a loss does not count as complete. Empty if it does.
+std::string find_stream_doubt(const findings::Acceptances& accepted,
+                              const std::string& key,
+                              const cluster::StreamBaseline& before,
+                              const cluster::StreamBaseline& now) {
   const auto* risk = find_accepted_loss(
       accepted, key, before.storage, before.may_have_dead_letters || now.may_have_dead_letters);
   return !risk && now.is_in_doubt ? " shows no damage, but could not be fully verified because "
@@ -180,7 +188,10 @@ Comparison compare_data(const RunState& state,
       if (now->second.messages < before.messages) verdict.has_smaller_stream = true;
       if (now->second.created <= start.taken) ++verdict.remaining_streams;
     }
-    auto difference = find_stream_difference(state.accepted, key, start, end);
+    auto difference = find_stream_loss(key, start, end);
+    if (!difference.empty()) verdict.lost.insert(cluster::path_of(key));
+    if (difference.empty())
+      difference = find_stream_doubt(state.accepted, key, before, end.streams.at(key));
     if (difference.empty() && has_consumer_with(cluster::kMessagesSkipped, state, key))
       difference = " may have dropped messages while a consumer was stalled";
     if (difference.empty() && has_consumer_with(cluster::kConsumerAhead, state, key))
@@ -201,6 +212,7 @@ Comparison compare_data(const RunState& state,
       continue;
     ++verdict.streams;
     verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
+    verdict.lost.insert(cluster::path_of(key));
   }
 
   compare_consumers(verdict, state, start, end);
@@ -262,7 +274,8 @@ DataVerdict compare_jetstream_data(const RunState& state) {
                       data.messages_before,
                       data.messages_after,
                       conclusion),
-          base::first_few(data.doubts, 2)};
+          base::first_few(data.doubts, 2),
+          data.lost};
 }
 
 }  // namespace run

@@ -3,6 +3,7 @@
 
 #include "run/run_state.h"
 
+#include <set>
 #include <string>
 
 namespace run {
@@ -12,7 +13,8 @@ namespace run {
 struct DataVerdict {
   std::string brief = {};  // "3 of 3 streams are complete"; empty unless the run verified the data
   std::string full = {};  // with the peers, the counts and each difference; empty without JetStream
-  std::string lost_acks = {};  // the consumers that an unexpected exit may have reset
+  std::string lost_acks = {};       // the consumers that an unexpected exit may have reset
+  std::set<std::string> lost = {};  // paths of the streams that are gone or have lost messages
 };
 
 // A stream is complete if it was not recreated, the operator did not accept a risk of losing its data,

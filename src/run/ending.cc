@@ -16,9 +16,11 @@
 #include "run/consumer_recovery.h"
 #include "run/control_request.h"
 #include "run/impact.h"
+#include "run/known_backups.h"
 #include "run/provisions/leftovers.h"
 #include "run/recovery_options.h"
 #include "run/status.h"
+#include "run/way_back.h"
 
 #include <algorithm>
 #include <ranges>
@@ -154,6 +156,17 @@ void add_measurements(Ending& ending, Execution& run, const Outcome& outcome) {
   ending.is_jetstream_partial = !ending.jetstream.empty() && !lists_all_streams(run, now);
 }
 
+// Also notes the run's own backups for later runs.
+void add_restore_commands(Ending& ending, const Execution& run) {
+  const auto& plan = run.context.plan;
+  const auto state_dir = run.recorder.directory().parent_path().parent_path();
+  std::set<std::string> roots;
+  for (const auto& saved : findings::with_id(run.state().findings, backup::kBackupSaved.id)) {
+    if (roots.insert(saved.subject).second) remember_backup(state_dir, plan, saved.subject);
+  }
+  ending.impact.append_range(describe_restores(state_dir, plan, run.state(), ending));
+}
+
 // Returns the manual follow-up tasks for the restarted members, without duplicates (I26).
 std::vector<std::string> collect_follow_ups(const Execution& run) {
   const auto now = run.context.poller.cached();
@@ -266,7 +279,6 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
                                      .problems = problems,
                                      .now = now,
                                      .kept_for_quorum = outcome.kept_for_quorum});
-    ending.impact.append_range(backup::describe_restores(run.context.plan, ending.risks));
     ending.remedies = cluster::commands_of(problems);
     ending.follow_ups = clean_up(run, outcome);
     std::ranges::move(collect_follow_ups(run), std::back_inserter(ending.follow_ups));
@@ -274,6 +286,7 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
       ending.follow_ups.push_back(describe_servers_not_rolled_back(state));
   }
   add_measurements(ending, run, outcome);
+  add_restore_commands(ending, run);
 
   // Release the leases first: after the final event no process would release them.
   auto left = TRY(leave_cluster(run, outcome));

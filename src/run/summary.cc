@@ -7,6 +7,7 @@
 #include "playbook/playbook.h"
 #include "run/data_verdict.h"
 #include "run/status.h"
+#include "run/way_back.h"
 
 #include <algorithm>
 #include <ranges>
@@ -338,6 +339,7 @@ Summary summarize(const RunState& state) {
   add(Topic::traffic, has_loss ? Tone::warning : Tone::detail, {describe_traffic(traffic)});
   add(Topic::failure, Tone::detail, describe_earlier_failures(state));
   add(Topic::accepted, Tone::detail, summary.accepted.entries);
+  add(Topic::way_back, Tone::plain, describe_way_back(state));
   add(Topic::follow_up, Tone::plain, list_follow_ups(state));
   std::ranges::stable_sort(summary.statements, {}, &Statement::topic);
   return summary;

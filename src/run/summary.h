@@ -26,6 +26,7 @@ enum class Topic {
   jetstream,
   failure,
   accepted,
+  way_back,
   follow_up
 };
 
@@ -45,6 +46,7 @@ constexpr auto names_of(Topic) {
                                           "jetstream",
                                           "failure",
                                           "accepted",
+                                          "way-back",
                                           "follow-up"});
 }
 

@@ -118,36 +118,16 @@ TEST_SUITE("open backup") {
 }
 
 TEST_SUITE("way back") {
-  TEST_CASE("lost data gets a restore command only if a backup of its cluster has it") {
-    const Copy copy(kTar);
-    plan::Plan plan;
-    plan.file = "my plan.yaml";
-    plan.cluster = copy.open().manifest->cluster;
-    plan.policy.jetstream.backup = copy.dir.path();
-    const auto lines =
-        backup::describe_restores(plan, {"data-lost:SHOP/LOGS", "data-lost:SHOP/ORDERS/READER"});
-    REQUIRE(lines.size() == 1);
-    CHECK(lines[0].contains("natsctl restore 'my plan.yaml' --from " + copy.root.string()));
-    CHECK(lines[0].contains("--streams=SHOP/ORDERS"));
-    CHECK(backup::describe_restores(plan, {"data-lost:SHOP/LOGS"}).empty());
-    CHECK(backup::describe_restores(plan, {"stream-offline:SHOP/ORDERS"}).empty());
-    plan.cluster = "other";
-    CHECK(backup::describe_restores(plan, {"data-lost:SHOP/ORDERS"}).empty());
-  }
-
-  TEST_CASE("the overview names the backup and what will be impossible") {
-    plan::Plan plan;
-    plan.policy.jetstream.backup = "/backups";
-    const auto patch = backup::describe_way_back(plan, {{"2.14.5"}, "2.14.11", true});
-    CHECK(patch.backup == "of every stream, in /backups");
-    CHECK(patch.limits.empty());
-    CHECK(backup::describe_way_back(plan, {{"2.14.11"}, "2.15.4", true}).limits ==
+  TEST_CASE("a change says what it makes impossible") {
+    using backup::describe_limits;
+    CHECK(describe_limits({{"2.14.5"}, "2.14.11", true}).empty());
+    CHECK(describe_limits({{"2.14.11", "2.15.4"}, "2.15.4", true}) ==
           "a backup that is taken afterwards cannot be restored on 2.14.11");
-    CHECK(backup::describe_way_back(plan, {{"2.15.4"}, "2.14.11", true}).limits ==
+    CHECK(describe_limits({{"2.15.4"}, "2.14.11", true}) ==
           "this backup cannot be restored on 2.14.11");
-    const auto final =
-        backup::describe_way_back(plan, {{"2.9.10"}, "2.10.27", false, {{.id = "no-rollback"}}});
-    CHECK(final.backup.empty());
-    CHECK(final.limits.starts_with("a rollback will be impossible"));
+    backup::VersionChange final{{"2.9.10"}, "2.10.27", false, false, {{.id = "no-rollback"}}};
+    CHECK(describe_limits(final).starts_with("a rollback will be impossible; to take a backup"));
+    final.has_begun = true;
+    CHECK(describe_limits(final) == "a rollback is impossible");
   }
 }
