@@ -51,6 +51,9 @@ struct ClusterWithOrders {
   e2e::Testbed testbed{{.members = {"A", "B", "D"},
                         .from = support::Release::real("2.10"),
                         .to = support::Release::real("newest"),
+                        .users =
+                            "accounts { APP { jetstream: enabled, users: [ { user: app } ] } }\n"
+                            "no_auth_user: app",
                         .jetstream = true,
                         .accepted = {"series-skipped", "no-rollback", "duplicate-messages"},
                         .gate_timeout = "90s"}};
