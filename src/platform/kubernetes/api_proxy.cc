@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/injected.h"
 #include "base/json.h"
+#include "base/lease_check.h"
 #include "base/limits.h"
 #include "base/process.h"
 #include "base/text.h"
@@ -25,6 +26,7 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr std::size_t kMaxApiResponseBytes = base::limits::kKubernetesReply.value;
+constexpr int kUnauthorized = 401;
 constexpr base::nanoseconds kMaxReadAge = std::chrono::seconds(2);
 const plan::fs::path kServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 
@@ -184,6 +186,12 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
 Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {
   const auto path = request.path.substr(0, request.path.find('?'));
   auto response = TRY(send(request));
+  // kubectl has run the credential plugin by now, which may have waited for the operator.
+  // Source: kubernetes/client-go plugin/pkg/client/auth/exec/exec.go, RoundTrip
+  if (response.status == kUnauthorized) {
+    if (request.method != "GET") TRY(base::confirm_lease());
+    response = TRY(send(request));
+  }
   const std::lock_guard guard(mutex_);
   if (prompts_ && response.status != 0) prompts_->note_response();
   reads_.erase(path);

@@ -62,8 +62,9 @@ class ApiProxy {
   // Returns whether the credential plugin is probably waiting for the operator to sign in.
   bool is_signing_in();
 
-  // Sends a request, prepending Location::prefix to its path. Returns an error only if kubectl
-  // fails to start; HTTP failures are reported in the response.
+  // Sends a request, prepending Location::prefix to its path. If the credentials are rejected, sends
+  // it once more with renewed ones. Returns an error only if kubectl fails to start or the lease is
+  // lost; HTTP failures are reported in the response.
   base::Result<net::HttpResponse> request(const net::HttpRequest& request);
 
   // Returns the cached response body if a GET for `path` succeeded within the last two seconds and

@@ -31,6 +31,7 @@ constexpr std::size_t kMaxSentFrameBytes = 0xffff;
 constexpr std::size_t kMaxReceivedFrameBytes = 32 * 1024 * 1024;  // twice the largest SPDY frame
 constexpr std::size_t kWebSocketKeyBytes = 16;
 constexpr std::size_t kMaskBytes = 4;
+const std::string kStatusPrefix = "HTTP status ";
 
 std::string upgrade_request(const std::string& pod, Upgrade upgrade) {
   if (upgrade == Upgrade::spdy) {
@@ -63,6 +64,10 @@ std::string websocket_frame(Opcode opcode, std::string_view payload) {
 
 }  // namespace
 
+bool is_unauthorized(const Error& error) {
+  return error.what.starts_with(kStatusPrefix + "401");
+}
+
 std::size_t from_big_endian(std::string_view bytes) {
   std::size_t number = 0;
   for (const char byte : bytes)
@@ -82,7 +87,7 @@ Result<ApiStream> ApiStream::open(base::Descriptor api,
   // The API server explains a denial with a Status object, and a gateway does not.
   const bool is_denied =
       status.starts_with("403") && base::lower(head).contains("content-type: application/json");
-  return Error(is_denied ? ErrorCode::invalid : ErrorCode::protocol, "HTTP status " + status);
+  return Error(is_denied ? ErrorCode::invalid : ErrorCode::protocol, kStatusPrefix + status);
 }
 
 Result<void> ApiStream::send_all(std::string_view data, base::Time deadline) {

@@ -47,6 +47,9 @@ class ApiStream {
   std::string received_;  // the rest of a WebSocket frame
 };
 
+// Returns whether ApiStream::open() has failed because the API server rejected the credentials.
+bool is_unauthorized(const base::Error& error);
+
 // Returns the number in these bytes, with the most significant one first.
 std::size_t from_big_endian(std::string_view bytes);
 

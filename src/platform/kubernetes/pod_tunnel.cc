@@ -6,6 +6,7 @@
 #include "net/http_client.h"
 #include "net/socket.h"
 #include "platform/kubernetes/api_proxy.h"
+#include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/pod.h"
 #include "platform/kubernetes/port_forward.h"
 #include "platform/varz_request.h"
@@ -45,6 +46,10 @@ class PodTunnel final : public net::Tunnel {
 
     const auto upgrade = upgrade_.load();
     auto socket = forward(upgrade);
+    if (!socket && is_unauthorized(socket.error())) {
+      TRY(renew_credentials());
+      socket = forward(upgrade);
+    }
     if (is_answered(socket)) return socket;
     if (is_stopped(proxy, pod))
       return Error(ErrorCode::refused, fmt::format("Pod {} is not running", spec_.pod));
@@ -76,6 +81,15 @@ class PodTunnel final : public net::Tunnel {
   int interruptions() const override { return proxy_->interruptions(); }
 
  private:
+  // Only the response to an ordinary request makes kubectl run the credential plugin again.
+  // Source: kubernetes/kubectl pkg/proxy/proxy_server.go, makeUpgradeTransport
+  Result<void> renew_credentials() const {
+    constexpr auto kTimeout = std::chrono::seconds(15);
+    const auto response = TRY(proxy_->request({.path = "/version", .timeout = kTimeout}));
+    if (response.status / 100 == 2) return {};
+    return Error(ErrorCode::io, api_error(response).what);  // `refused` would mean a closed port
+  }
+
   // Returns false if the Pod's state is unknown.
   bool is_stopped(const plan::fs::path& proxy, const std::string& pod) const {
     constexpr std::size_t kMaxPodBytes = 4 * 1024 * 1024;

@@ -1098,6 +1098,17 @@ TEST_SUITE("platform: kubectl") {
     CHECK(renewals > 0);
   }
 
+  TEST_CASE("a request whose token has expired is repeated with a new one, but only once") {
+    const Pods host;
+    host.configure("token", "expired");
+    CHECK(host.api().get("statefulset", "nats"));
+    host.configure("token", "revoked");
+    const auto rejected = host.api().get("statefulset", "nats");
+    REQUIRE_FALSE(rejected);
+    CHECK(rejected.error().what.contains("log in again"));
+    host.configure("token", "");
+  }
+
   TEST_CASE("a cached object reflects the changes made by this process") {
     const Pods host;
     REQUIRE(host.api().get("statefulset", "nats"));

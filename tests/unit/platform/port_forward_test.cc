@@ -71,6 +71,11 @@ TEST_SUITE("platform: port forwarding to a Pod") {
           base::ErrorCode::invalid);
   }
 
+  TEST_CASE_FIXTURE(ScriptedApi, "an expired token is told from other refusals of the upgrade") {
+    CHECK(platform::is_unauthorized(forward("HTTP/1.1 401 Unauthorized\r\n\r\n").error()));
+    CHECK_FALSE(platform::is_unauthorized(forward("HTTP/1.1 403 Forbidden\r\n\r\n").error()));
+  }
+
   TEST_CASE_FIXTURE(ScriptedApi, "a WebSocket carries the same frames, however it splits them") {
     const auto head_end = kSwitched.find("\r\n\r\n") + 4;
     const auto frames =

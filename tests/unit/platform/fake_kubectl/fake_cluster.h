@@ -24,6 +24,7 @@ class FakeCluster {
 
   // Returns the content of DIRECTORY/NAME: "version" has the response to /version, "denied" has lines
   // such as "get secrets nats-users" or "delete pods", and any text in "outage" stops the API server.
+  // Any text in "token" fails each request with 401, but "expired" only the next one.
   // For trial Pods, "max-pods" is a quota, "only-memory" the one limit that is admitted, and
   // "trial-status" replaces their status. "required-label" is an admission policy for all Pods, and
   // "injection" is merged into a dry run. The node of the server Pods matches no nodeSelector.

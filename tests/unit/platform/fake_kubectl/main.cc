@@ -44,13 +44,20 @@ std::optional<ApiRequest> read_request(int socket) {
   return std::nullopt;
 }
 
+ApiResponse respond_unless_failing(const std::string& directory,
+                                   FakeCluster& cluster,
+                                   const ApiRequest& request) {
+  if (!cluster.setting("outage").empty()) return {500, "dial tcp: connect: connection refused"};
+  const auto token = cluster.setting("token");
+  if (token == "expired") ::unlink((directory + "/token").c_str());
+  return token.empty() ? respond(cluster, request) : ApiResponse{401, "Unauthorized"};
+}
+
 int answer(const std::string& directory, int socket) {
   const auto request = read_request(socket);
   if (!request) return 1;
   FakeCluster cluster(directory);
-  const auto response = cluster.setting("outage").empty()
-                            ? respond(cluster, *request)
-                            : ApiResponse{500, "dial tcp: connect: connection refused"};
+  const auto response = respond_unless_failing(directory, cluster, *request);
   const auto text =
       fmt::format("HTTP/1.1 {} Fake\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{}",
                   response.status,
