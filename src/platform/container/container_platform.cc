@@ -12,8 +12,7 @@
 #include "platform/host/script_call.h"
 #include "platform/host/test_processes.h"
 #include "platform/platform_table.h"
-
-#include <elf.h>
+#include "platform/server_binary.h"
 
 namespace platform {
 
@@ -43,17 +42,18 @@ findings::Finding container_not_running(const plan::Node& node) {
 }
 
 // Reads the server binary from a container. The command line may omit its directory, and may
-// contain similar paths such as /etc/nats/nats-server.conf, so each candidate must be an ELF file.
+// contain other paths, such as those of an init process and the config.
 Result<std::string> read_binary(ContainerFiles container, const std::vector<std::string>& command) {
   std::vector<std::string> files;
   for (const auto& word : command) {
-    if (word.starts_with('/') && word.contains("nats-")) files.push_back(word);
+    if (word.starts_with('-') && word != "--") break;
+    if (word.starts_with('/')) files.push_back(word);
   }
   // Locations in the official scratch and Alpine images.
   files.insert(files.end(), {"/nats-server", "/usr/local/bin/nats-server", "/usr/bin/nats-server"});
   for (const auto& file : files) {
     auto content = container.read(file);
-    if (content ? content->starts_with(ELFMAG) : content.error().code != ErrorCode::not_found)
+    if (content ? is_server_binary(file, *content) : content.error().code != ErrorCode::not_found)
       return content;
   }
   return Error(ErrorCode::refused, "the image has no binary at " + base::join(files, ", "));

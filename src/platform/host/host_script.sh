@@ -328,7 +328,8 @@ find_server() {
   [ -f "$4" ] && ! is_shared "$4" && find_socket_owner "$inode" "$(with_file "$4" head -c 20 | tr -cd 0-9)" && return
   # A host may have hundreds of processes, so those with the usual name come first.
   # shellcheck disable=SC2086
-  { find_servers && find_socket_owner "$inode" $processes; } || { find_processes '' && find_socket_owner "$inode" $processes; }
+  { find_processes nats-server nats-broker && find_socket_owner "$inode" $processes; } ||
+    { find_processes '' && find_socket_owner "$inode" $processes; }
 }
 
 find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists and is visible

@@ -65,7 +65,27 @@ find_processes() {
   done
   set -f
 }
-find_servers() { find_processes nats-server nats-broker; }
+
+# PID: true if it runs a server, under any name. Other binaries are read only for processes that catch SIGUSR1, SIGUSR2 and SIGURG, as
+# every Go program does. Without access to the process, its first argument stands in for its binary.
+is_server_process() {
+  read -r process_name 2>/dev/null <"/proc/$1/comm" || return 1
+  case $process_name in nats-server* | nats-broker*) return 0 ;; esac
+  start_ticks "$1" >/dev/null
+  # shellcheck disable=SC2086
+  set -- "$1" ${stat##*) }
+  is_number "${33-}" && [ $((${33} & 0x400a00)) = $((0x400a00)) ] || return 1
+  find_program_of "$1" 2>/dev/null || reply=$(words_of "$1" '' 2>/dev/null | head -n 1)
+  is_path "$reply" && is_server_binary "${reply% (deleted)}"
+}
+
+find_servers() { # sets `processes` to their PIDs
+  find_processes ''
+  # shellcheck disable=SC2086
+  set -- $processes
+  processes=''
+  for process; do ! is_server_process "$process" || processes="$processes $process"; done
+}
 
 # NODE MONITOR_PORT PID: true if a job has not started the next server yet. PID is the node's server, if one is found. Sets `job`, and
 # `stopped` to the process that it stops.
@@ -223,10 +243,11 @@ record_server() { start_ticks "$server" >/dev/null; with_input "$server $ticks $
 
 # True if a server that started after this job may yet open the client port. Without monitoring, it has no port while it recovers its store.
 may_be_starting() {
-  find_servers
+  job_start=$(start_ticks $$)
+  find_processes ''
   for found in $processes; do
     start_ticks "$found" >/dev/null
-    [ "${ticks:-0}" -ge "$(start_ticks $$)" ] && [ "/proc/$found/net/tcp" -ef /proc/net/tcp ] || continue
+    [ "${ticks:-0}" -ge "$job_start" ] && [ "/proc/$found/net/tcp" -ef /proc/net/tcp ] && is_server_process "$found" || continue
     [ -z "$expected_user" ] || { find_user "$found" && [ "$user" = "$expected_user" ]; } || continue
     case $(listeners_of "$found") in '' | *":$(printf %04X "$monitor_port") "*) return 0 ;; esac
   done

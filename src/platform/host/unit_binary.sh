@@ -67,8 +67,13 @@ find_staged_version() {
 
 is_script() { [ ! -p "$1" ] && inspect "$1" head -c 2 2>/dev/null </dev/null && [ "$reply" = '#!' ]; } # PATH
 
-is_server_binary() { # PATH; it is not run, since a script would start a server
-  case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
+has_server_name() { case ${1##*/} in nats-server* | nats-broker*) ;; *) false ;; esac; } # PATH
+
+# PATH: it is not run, since a script would start a server. Under another name, it must have the server's usage text, which a program that
+# only embeds the server lacks. platform/server_binary.h does the same for the files that natsctl has read.
+is_server_binary() {
+  has_server_name "$1" ||
+    { is_path "$1" && inspect "$1" test -f && inspect "$1" grep -qE '^Usage: nats-server \[options\]$'; } 2>/dev/null </dev/null || return 1
   ! is_script "$1"
 }
 
@@ -93,7 +98,7 @@ wrapped_program() ( # DIR UNIT, after find_started_program
   case $named in /*) ;; *) find_program_of "$found" && named=$reply || exit 1 ;; esac
   named=${named% (deleted)}
   # A process can claim any name, and must not make root replace another program.
-  [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
+  [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, which is not a NATS server"
   [ "$(with_file "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(with_file "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
     fail "$named is not a binary"
   echo "$named" )
@@ -109,8 +114,9 @@ unit_binaries() (
   echo "$value" | split_words | while read -r word; do
     echo "$word"
     case $word in /*) ! is_script "$word" || ! is_reliable "$word" "$2" || with_file "$word" cat | sed '/^[[:space:]]*#/d' ;; esac
-  done | split_words | grep -E '^(/.*/)?nats-(server|broker)[^/]*$' | while read -r word; do
+  done | split_words | grep -E '^(/.*/)?[[:alnum:]][^/]*$' | while read -r word; do
     case $word in /*) ;; *) word=$(command -v "$word") || continue ;; esac
+    has_server_name "$word" || { inspect "$word" test -x 2>/dev/null </dev/null && is_server_binary "$word"; } || continue
     echo "$word"
     find_writers "$word" || { resolve "$word" && echo "$reply"; }
   done )
