@@ -158,12 +158,13 @@ findings::Findings check_replicas_in_pause(const Review& review, const RunOption
 
 base::Result<std::string> read_deadline(const std::string& text) {
   if (const auto duration = base::read_duration(text)) return base::format_go_duration(*duration);
-  const auto exact = base::parse_time(text);
+  // RFC 3339 allows a space between date and time, which `date --rfc-3339` prints.
+  const auto exact = base::parse_time(base::replace_all(text, " ", "T"));
   const auto end = exact ? std::optional(*exact) : read_time_of_day(text);
   if (!end)
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("invalid deadline '{}'; expected a duration like 30m or 1h30m, "
-                                   "or a time of day like 02:00",
+                                   "a time of day like 02:00, or a time like 2027-01-10T02:00:00Z",
                                    text));
   if (const auto zone = exact ? base::Result<void>() : check_time_zone(); !zone)
     return base::Error(base::ErrorCode::invalid,
