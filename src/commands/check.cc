@@ -28,6 +28,11 @@ namespace {
 
 using FinishReview = std::function<int(const Review&, VerdictContext)>;
 
+bool has_target(const PlanSource& source, const Review& review) {
+  return source.names_release() || !source.playbook.empty() || !source.maintenance.empty() ||
+         (source.is_file() && !output::other_releases(review.plan, review.now).empty());
+}
+
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanSource& source,
@@ -50,8 +55,12 @@ int with_review(const Settings& settings,
 
   VerdictContext context{.problems = cluster::find_problems(review.plan, review.now)};
   if (settings.output == output::Output::text) {
-    context.overview = overview_of(*session, review, controls_from(options, {}).approve) +
-                       overview_of_window(review, options.deadline, settings.terminal());
+    context.overview =
+        settings.command == "check" && !has_target(source, review)
+            ? output::overview_of_cluster(review.plan, review.now, settings.terminal()) +
+                  overview_of_target(*session)
+            : overview_of(*session, review, controls_from(options, {}).approve) +
+                  overview_of_window(review, options.deadline, settings.terminal());
     output::print(context.overview + "\n");
   } else {
     context.json = cluster_summary_json(*session, review.now, context.problems, unfinished);
@@ -65,10 +74,7 @@ int check_plan(const Settings& settings, const PlanSource& source) {
   if (names_fleet(source)) return show_fleet(settings, source);
   return with_review(settings, source, {}, [&](const Review& review, VerdictContext context) {
     const auto& plan = review.plan;
-    const bool has_target = source.names_release() || !source.playbook.empty() ||
-                            !source.maintenance.empty() ||
-                            (source.is_file() && !output::other_releases(plan, review.now).empty());
-    if (has_target) {
+    if (has_target(source, review)) {
       context.json.set("target", review.path.releases.back().version);
       context.json.set("reviewed", !find_unreviewed(versions_of(review.path)));
       context.json.set("advisories", advisory_change_json(review.advisories()));

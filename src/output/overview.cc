@@ -268,6 +268,17 @@ std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snap
   return base::first_few(places, kMaxOrderedNodes);
 }
 
+std::string overview_of_cluster(const plan::Plan& plan,
+                                const cluster::Snapshot& now,
+                                const Terminal& terminal) {
+  const auto others = other_releases(plan, now);
+  return first_line(name_clusters(plan),
+                    (others.empty() ? "" : others + ", ") + plan.release.version,
+                    size_of_cluster(plan, cluster::observe(plan, now), now),
+                    terminal) +
+         row("servers", describe_unnamed_servers(plan, now), terminal);
+}
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,

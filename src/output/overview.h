@@ -39,6 +39,11 @@ std::string overview_of_run(const plan::Plan& plan,
                             const RunDetails& details,
                             const Terminal& terminal);
 
+// For `natsctl check` without a target, which previews no run.
+std::string overview_of_cluster(const plan::Plan& plan,
+                                const cluster::Snapshot& now,
+                                const Terminal& terminal);
+
 // Returns a row that can follow any overview, or an empty string if `text` is empty.
 std::string overview_row(std::string_view label, const std::string& text, const Terminal& terminal);
 
