@@ -36,7 +36,9 @@ cluster-healthy:
         gateways-connected, leafnodes-connected,
         jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
         replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost]
-# For the run in which `natsctl restart` takes a faulty server first. Other servers may still be faulty at the first gate.
+# For the run in which `natsctl restart` takes a faulty server first. Other servers may still be faulty at node-restarted.
+quorum-without-node:
+  all: [meta-quorum-without-node, raft-quorum-without-node]
 node-restarted:
   all: [identity-matches-plan, in-service]
 cluster-recovered:

@@ -89,7 +89,8 @@ const findings::Kind kMissingRoutes(
          "Messages travel at most one hop between servers, so each server needs a route to every "
          "other server in its cluster. /healthz returns ok even on a server with no "
          "routes.\n\n`natsctl reload` applies a change to the routes, their credentials or their "
-         "certificates even so, and then verifies the routes."});
+         "certificates even so, and then verifies the routes. `natsctl restart --only NAME` "
+         "restarts a server that is at one end of every missing route, so that it dials again."});
 
 const findings::Kind kClientCapacity(
     {.id = "client-capacity",

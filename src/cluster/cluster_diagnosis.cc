@@ -58,8 +58,12 @@ void add_link(Diagnoses& all, Diagnosis lasting, bool may_be_connecting) {
   all.push_back(std::move(lasting));
 }
 
-// Reports each pair once. Either end may be the first to notice that a route is gone.
-void diagnose_routes(Diagnoses& all, const Servers& cluster) {
+// Two servers that lack some or all of their route connections, by node name.
+using BrokenRoutes = std::vector<std::set<std::string>>;
+
+// Reports each pair once. Either end may be the first to notice that a route is gone. A server does
+// not dial a route again that it has learned from a peer. Source: nats-server issue 2577.
+void diagnose_routes(Diagnoses& all, BrokenRoutes& broken, const Servers& cluster) {
   std::vector<std::set<std::string>> peers;
   for (const auto* server : cluster)
     peers.push_back(route_peers(*server));
@@ -73,6 +77,7 @@ void diagnose_routes(Diagnoses& all, const Servers& cluster) {
            peers[other].contains(cluster[one]->varz->server_id)))
         continue;
       missing.push_back(cluster[other]->node);
+      broken.push_back({cluster[one]->node, cluster[other]->node});
       may_be_connecting &= has_just_started(cluster[one]) || has_just_started(cluster[other]);
     }
     if (missing.empty()) continue;
@@ -83,7 +88,8 @@ void diagnose_routes(Diagnoses& all, const Servers& cluster) {
          Health::no_route,
          fmt::format("{} has no route to {}", node, base::first_few(missing, kMaxListedServers)),
          "Their clients do not receive each other's messages. Check the network between them, "
-         "and the routes, route credentials and certificates in their configs.",
+         "and their route credentials and certificates. If their configs do not list each other, "
+         "add the routes and reload: a server does not redial a route that it learned from a peer.",
          reload_command()},
         may_be_connecting);
   }
@@ -117,7 +123,7 @@ int count_pool_connections(const Sample& from, const Sample& to) {
 
 // Each account uses one connection of the pool. After a network failure, a server may never
 // reconnect all of them. Source: nats-server PR 7971.
-void diagnose_route_pools(Diagnoses& all, const Servers& cluster) {
+void diagnose_route_pools(Diagnoses& all, BrokenRoutes& broken, const Servers& cluster) {
   for (auto one = cluster.begin(); one != cluster.end(); ++one) {
     for (const auto* other : Servers(one + 1, cluster.end())) {
       const auto [fewest, most] = std::minmax(
@@ -125,6 +131,7 @@ void diagnose_route_pools(Diagnoses& all, const Servers& cluster) {
       const auto expected = expected_pool_size(*(*one)->varz, *other->varz);
       if (fewest == 0 || most >= expected) continue;
       const auto& node = (*one)->node;
+      broken.push_back({node, other->node});
       add_link(all,
                {node,
                 Health::no_route,
@@ -135,6 +142,21 @@ void diagnose_route_pools(Diagnoses& all, const Servers& cluster) {
                has_just_started(*one) || has_just_started(other));
     }
   }
+}
+
+// Returns the members that are at one end of every broken route. Without one of them, the others
+// still form a full mesh. The meta leader comes last, since its restart costs an election.
+std::vector<std::string> find_common_ends(const plan::Plan& plan,
+                                          const Snapshot& now,
+                                          const BrokenRoutes& broken) {
+  std::vector<std::string> ends;
+  for (const auto& node : plan.nodes) {
+    const auto has_node = [&](const auto& route) { return route.contains(node.name); };
+    if (!broken.empty() && std::ranges::all_of(broken, has_node)) ends.push_back(node.name);
+  }
+  std::ranges::stable_partition(
+      ends, [&](const auto& node) { return led_meta_group(now.nodes.at(node)) == nullptr; });
+  return ends;
 }
 
 void diagnose_gateways(Diagnoses& all, const Servers& cluster, const std::set<std::string>& down) {
@@ -157,6 +179,61 @@ void diagnose_gateways(Diagnoses& all, const Servers& cluster, const std::set<st
               "and certificates."},
              std::ranges::all_of(servers, has_just_started));
   }
+}
+
+struct AvailableServers {
+  Servers all;
+  std::map<std::string, Servers> by_cluster;  // includes the clusters that have none
+  bool has_unavailable = false;
+};
+
+AvailableServers find_available_servers(const plan::Plan& plan, const Snapshot& now) {
+  AvailableServers servers;
+  for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
+    for (const auto& node : *nodes) {
+      auto& cluster = servers.by_cluster[plan.cluster_of(node)];
+      if (diagnose(now, node.name).is_unavailable()) {
+        servers.has_unavailable = true;
+        continue;
+      }
+      servers.all.push_back(now.find(node.name));
+      cluster.push_back(servers.all.back());
+    }
+  }
+  return servers;
+}
+
+struct Links {
+  Diagnoses problems;
+  std::vector<std::string> restarts;  // see find_restarts_for_routes()
+};
+
+Links diagnose_links(const plan::Plan& plan, const Snapshot& now, const AvailableServers& servers) {
+  std::set<std::string> down;
+  for (const auto& [name, cluster] : servers.by_cluster) {
+    if (cluster.empty()) down.insert(name);
+  }
+
+  Diagnoses all;
+  BrokenRoutes broken;
+  for (const auto& [name, cluster] : servers.by_cluster) {
+    diagnose_routes(all, broken, cluster);
+    diagnose_route_pools(all, broken, cluster);
+    diagnose_gateways(all, cluster, down);
+  }
+  const auto without_silent_routes = all.size();
+  diagnose_silent_routes(all, servers.all, now);
+  if (servers.has_unavailable || all.size() > without_silent_routes ||
+      !std::ranges::contains(all, Health::no_route, &Diagnosis::health))
+    return {all, {}};
+
+  const auto restarts = find_common_ends(plan, now, broken);
+  for (auto& problem : all) {
+    if (problem.health == Health::no_route && !restarts.empty())
+      problem.command = {"To restart " + restarts.front() + " if the network is fine",
+                         {"restart", "--only", restarts.front()}};
+  }
+  return {all, restarts};
 }
 
 struct MetaGroup {
@@ -357,33 +434,14 @@ std::vector<ConsumerAhead> find_consumers_ahead(const Snapshot& now) {
   return found;
 }
 
-std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& now) {
-  Servers available;
-  bool has_unavailable = false;
-  std::map<std::string, Servers> by_cluster;
-  for (const auto* nodes : {&plan.nodes, &plan.excluded_nodes}) {
-    for (const auto& node : *nodes) {
-      auto& cluster = by_cluster[plan.cluster_of(node)];
-      if (diagnose(now, node.name).is_unavailable()) {
-        has_unavailable = true;
-        continue;
-      }
-      available.push_back(now.find(node.name));
-      cluster.push_back(available.back());
-    }
-  }
-  std::set<std::string> down;
-  for (const auto& [name, cluster] : by_cluster) {
-    if (cluster.empty()) down.insert(name);
-  }
+std::vector<std::string> find_restarts_for_routes(const plan::Plan& plan, const Snapshot& now) {
+  return diagnose_links(plan, now, find_available_servers(plan, now)).restarts;
+}
 
-  Diagnoses all;
-  for (const auto& [name, cluster] : by_cluster) {
-    diagnose_routes(all, cluster);
-    diagnose_route_pools(all, cluster);
-    diagnose_gateways(all, cluster, down);
-  }
-  diagnose_silent_routes(all, available, now);
+std::vector<Diagnosis> diagnose_cluster(const plan::Plan& plan, const Snapshot& now) {
+  const auto servers = find_available_servers(plan, now);
+  const auto& [available, by_cluster, has_unavailable] = servers;
+  auto all = diagnose_links(plan, now, servers).problems;
   diagnose_meta_groups(all, available, has_unavailable);
   if (!has_unavailable && all.empty()) {
     diagnose_leaderless_consumers(all, now);

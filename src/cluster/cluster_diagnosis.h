@@ -42,6 +42,10 @@ bool has_unconfirmed_problem(const plan::Plan& plan, const Snapshot& now);
 // Returns whether two running members have no route to each other, and waiting will not help.
 bool has_missing_route(const plan::Plan& plan, const Snapshot& now);
 
+// Returns the members whose restart may restore all missing route connections, best first. A restart
+// of one of them leaves a full mesh of available servers behind (I39).
+std::vector<std::string> find_restarts_for_routes(const plan::Plan& plan, const Snapshot& now);
+
 // A consumer whose position is beyond the last sequence of its stream. This happens if a server loses
 // unsynced messages in a power failure, but keeps the consumer's state. The consumer then ignores new
 // messages until the stream has caught up. Source: nats-server issues 4566, 5412 and 6159.

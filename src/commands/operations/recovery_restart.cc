@@ -2,6 +2,7 @@
 #include "commands/operations/recovery_restart.h"
 
 #include "checks/check_table.h"
+#include "cluster/cluster_diagnosis.h"
 #include "cluster/io/inspect_server.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/operations/operation.h"
@@ -52,11 +53,18 @@ plan::Plan make_recovery_plan(plan::Plan plan,
 
 // Unlike other playbooks, this one has no `verify` step, which would fail while another server is
 // faulty or on another version.
-playbook::Playbook make_recovery_playbook(playbook::Playbook playbook, bool has_other_outage) {
+playbook::Playbook make_recovery_playbook(playbook::Playbook playbook,
+                                          const cluster::Diagnosis& fault,
+                                          bool has_other_outage) {
   const playbook::StepTemplate restart{"restart-node", {}, "node-restarted"};
   playbook.phases = {
       {.steps = {{playbook::kPreflight, {}, {}}}},
       {.steps = {{"stage-release", {}, {}, playbook::kWhenTemplate}, restart}, .each_node = true}};
+  // A server that only lacks a route still counts toward quorums.
+  if (fault.health == Health::no_route) {
+    auto& steps = playbook.phases.back().steps;
+    steps.insert(steps.end() - 1, {playbook::kWait, {}, "quorum-without-node"});
+  }
   if (!has_other_outage)
     playbook.phases.push_back({.steps = {{playbook::kWait, {}, "cluster-recovered"}}});
   playbook.recover = {restart};
@@ -79,13 +87,29 @@ Review review_faulty_server(const Session& session,
   const auto& plan = review.plan;
   review.path.releases = {plan.release};
   review.preview = playbook::make_preview(
-      plan, make_recovery_playbook(playbook, has_other_outage), cluster::observe(plan, now));
+      plan, make_recovery_playbook(playbook, fault, has_other_outage), cluster::observe(plan, now));
   auto& steps = review.preview.steps;
   steps.operation = playbook::OperationKind::recovery_restart;
   steps.skipped.clear();
   review.findings =
       checks::check_before_run(plan, steps, now, {session.executors, *session.poller});
   return review;
+}
+
+// natsctl cannot tell a lost route from a broken network, so the operator must name the server.
+std::optional<Review> review_restart_for_routes(const Session& session,
+                                                const playbook::Playbook& playbook,
+                                                const cluster::Snapshot& now) {
+  const auto& only = session.plan.only;
+  if (only.size() != 1 || session.source.only_outdated ||
+      session.recovered.contains(only.front()) ||
+      !std::ranges::contains(cluster::find_restarts_for_routes(session.plan, now), only.front()))
+    return std::nullopt;
+  const auto facts = session.executors.at(only.front())->facts();
+  if (!facts || !facts->running || facts->is_restarting) return std::nullopt;
+  const cluster::Diagnosis fault{
+      only.front(), Health::no_route, only.front() + " lacks route connections to its peers"};
+  return review_faulty_server(session, playbook, now, fault, *facts);
 }
 
 class RecoveryRestart final : public Operation {
@@ -138,7 +162,7 @@ std::optional<Review> review_recovery_restart(const Session& session,
     if (facts && needs_recovery_restart(session, fault.health, *facts, unhealthy.size() == 1))
       return review_faulty_server(session, playbook, now, fault, *facts);
   }
-  return std::nullopt;
+  return review_restart_for_routes(session, playbook, now);
 }
 
 const Operation& recovery_restart_operation() {

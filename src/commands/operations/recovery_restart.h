@@ -13,6 +13,7 @@ namespace commands {
 // Returns the review of the next recovery restart, or nullopt if the command is not a restart, or if no selected
 // server needs one. A server needs a recovery restart, at most once per command, if
 // - it has disabled JetStream, or is isolated;
+// - it is the only selected server, and is at one end of every missing route;
 // - it is down, and natsctl has started it before;
 // - it is an unready Pod from an outdated template, as after a bad template was reverted.
 std::optional<Review> review_recovery_restart(const Session& session,

@@ -176,6 +176,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
     world().elect_leaders();
   } else if (event == "loses-route") {
     host.cut_off_from = words.at(2);
+  } else if (event == "forgets-route") {
+    world().closed_routes.insert(std::minmax(host.name, words.at(2)));
   } else if (event == "disables-jetstream") {
     if (host.server) host.server->has_disabled_jetstream = true;
     host.down_since = world().clock.now();
