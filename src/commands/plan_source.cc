@@ -682,9 +682,12 @@ findings::Findings to_findings(const std::vector<discover::MissingServer>& missi
                     server.is_route ? "A config has a route to this server, but it was not found"
                                     : "This server was not found",
                     server.cause),
-        server.is_route ? "If the server was replaced or removed, remove the route from the "
-                          "configs. Otherwise, start it."
-                        : "Start the server, or leave it out if it is gone permanently."));
+        server.is_route
+            ? "If the server was replaced or removed, remove the route from the "
+              "configs. Otherwise, " +
+                  std::string(server.is_down ? "start it." : "check its host and the network.")
+        : server.is_down ? "Start the server, or leave it out if it is gone permanently."
+                         : "It may still be running. Check its host and the network."));
   }
   return found;
 }

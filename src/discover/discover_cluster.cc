@@ -152,6 +152,10 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
 
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
   result.missing = found.missing;
+  std::erase_if(result.gaps, [&](const std::string& gap) {  // `status` has a row for each of these
+    return request.purpose == Purpose::status && !found.missing.empty() &&
+           gap.contains("this cluster member was not found");
+  });
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());
   if (request.purpose != Purpose::change)  // otherwise the preflight checks report them
     result.notes.insert(result.notes.end(), without_tls.begin(), without_tls.end());

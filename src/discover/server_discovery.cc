@@ -9,6 +9,7 @@
 #include "config/server_args.h"
 #include "discover/down_members.h"
 #include "discover/membership.h"
+#include "discover/missing_peers.h"
 #include "discover/reported_servers.h"
 #include "discover/server_lookup.h"
 #include "discover/ssh_names.h"
@@ -18,6 +19,7 @@
 #include "net/nats_connection.h"
 #include "net/ssh_timeouts.h"
 #include "platform/platform.h"
+#include "platform/server_binary.h"
 
 #include <algorithm>
 #include <iterator>
@@ -85,13 +87,18 @@ std::vector<std::string> describe_problems(const Candidates& candidates) {
   return lines;
 }
 
+std::optional<MissingServer> find_connect_failure(const plan::Address& address) {
+  const auto socket = net::dial(address, std::chrono::seconds(1));
+  if (socket) return std::nullopt;
+  const bool is_closed = socket.error().code == ErrorCode::refused;
+  return MissingServer{
+      address.text(), is_closed ? "connection refused" : socket.error().what, false, is_closed};
+}
+
 // Describes why no cluster member is known at an address.
 MissingServer missing_at(const plan::Address& address) {
-  const auto socket = net::dial(address, std::chrono::seconds(1));
-  if (socket)
-    return {address.text(), "the port is open, but no such cluster member was found", false, false};
-  const bool is_closed = socket.error().code == ErrorCode::refused;
-  return {address.text(), is_closed ? "connection refused" : socket.error().what, false, is_closed};
+  return find_connect_failure(address).value_or(MissingServer{
+      address.text(), "the port is open, but no such cluster member was found", false, false});
 }
 
 class ClusterSearch {
@@ -484,7 +491,18 @@ class ClusterSearch {
         server.installation = *local;
       return server;
     };
-    add(concurrently(missing, inspect));
+    for (auto& server : concurrently(missing, inspect)) {
+      // A dead host keeps its routes for minutes. Its server is missing, and not without monitoring.
+      if (purpose_ == Purpose::status && server.is_reported_only && access_.auth.empty()) {
+        const auto place = client_address(server);
+        if (std::ranges::contains(unreachable_, place.text(), &MissingServer::name)) continue;
+        if (auto failure = find_connect_failure(place)) {
+          unreachable_.push_back(*std::move(failure));
+          continue;
+        }
+      }
+      add(std::move(server));
+    }
   }
 
   // A server without monitoring does not report its routes. Its peers are at the addresses that it
@@ -535,9 +553,8 @@ class ClusterSearch {
     for (const auto& listener : net::all_listeners()) {
       const plan::Address address{listener.is_wildcard() ? host : listener.host, listener.port};
       const auto local = platform::inspect_local_server(address);
-      if (!local || !local->binary.filename().string().starts_with("nats-") ||
-          !server_users({}, servers()).contains(local->user) ||
-          !tried.insert(local->command).second)
+      if (!local || !server_users({}, servers()).contains(local->user) ||
+          !tried.insert(local->command).second || !platform::is_local_server_binary(local->binary))
         continue;
       auto server = find_local_server(address, access_, trust);
       if (server && matches(server->varz)) return *std::move(server);
@@ -792,14 +809,17 @@ class ClusterSearch {
     if (peers.empty()) found_.absent = absent_meta_peers(servers());
 
     auto& missing = found_.missing;
+    // `status` also needs the sources that only tell whether the absent peers are down.
+    const bool merges = purpose_ == Purpose::status;
     const auto known_count = [&] {
-      return std::max({missing.size(), found_.absent.size(), gone_.size()});
+      return std::max({missing.size(), merges ? 0 : found_.absent.size(), gone_.size()});
     };
     const auto consider = [&](std::vector<MissingServer> source) {
       if (source.size() > known_count()) missing = std::move(source);
     };
     consider(missing_hosts());
     consider(unidentified_members_);
+    consider(unreachable_);
     consider(missing_at_addresses(unconfirmed_urls_));
     awaited_.is_certain = !names.empty() || !found_.absent.empty() || !missing.empty();
     // A StatefulSet names all its members, and a peer that was not found may be at any route.
@@ -814,14 +834,29 @@ class ClusterSearch {
       consider(std::move(routes));
     }
 
+    if (merges) merge_missing_with(peers);
     names.insert(names.end(), found_.absent.begin(), found_.absent.end());
     for (const auto& server : missing) {
       if (server.is_down) names.push_back(server.name);
     }
     std::erase_if(names, [&](const auto& name) { return is_gone(name); });
-    if (!names.empty() || !found_.obstacles.empty()) return;
+    if (!names.empty() || !found_.obstacles.empty() || !unreachable_.empty()) return;
     for (const auto& peer : peers)  // it may have exited during the search
       names.push_back(peer.remote_name.value_or(peer.ip));
+  }
+
+  // `routed` are the peers that were not found although they still have routes.
+  void merge_missing_with(const std::vector<nats::RoutePeer>& routed) {
+    // A routed peer is then a gap of the plan. A StatefulSet or an engine lists all that can run.
+    const bool lists_all = !platform::is_empty(search_) && search_.hosts.empty();
+    if (found_.missing.empty() && (!routed.empty() || lists_all)) return;
+    auto names = found_.absent;
+    for (const auto& peer : routed)
+      names.push_back(peer.remote_name.value_or(peer.remote_id) == peer.remote_id
+                          ? peer.ip
+                          : *peer.remote_name);
+    found_.missing = merge_missing(names, std::move(found_.missing), routed.empty());
+    if (!found_.missing.empty()) found_.absent.clear();
   }
 
   void complete_servers() {
@@ -871,6 +906,7 @@ class ClusterSearch {
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member
   std::vector<MissingServer> unidentified_members_;  // named by the operator, and running
   std::vector<plan::Address> unconfirmed_urls_;      // named by the operator, but led to no server
+  std::vector<MissingServer> unreachable_;           // client ports of route peers
   Errors unanswered_;                                // of these hosts and URLs
   std::map<std::string, Error> host_errors_;
   Awaited awaited_;

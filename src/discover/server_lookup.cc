@@ -79,6 +79,47 @@ std::optional<DiscoveredServer> query_client_port(const plan::Node& node,
   return server;
 }
 
+Error client_port_closed() {
+  return {ErrorCode::timeout, "the client port is closed"};
+}
+
+bool is_client_port_closed(const plan::Node& node) {
+  const auto socket = net::dial(net::client_address(node), std::chrono::seconds(1));
+  return !socket && socket.error().code == ErrorCode::refused;
+}
+
+// A server that is stalled, starting or stopping does not answer on its monitoring port either. It has
+// none only if it keeps serving clients, and the port that its config may name is not open.
+Result<DiscoveredServer> find_without_monitoring(const std::vector<plan::Node>& client_ports,
+                                                 const std::optional<plan::Node>& monitored,
+                                                 const config::ServerConfig* config,
+                                                 const Access& access) {
+  const auto ask_again = [&]() -> std::optional<Result<DiscoveredServer>> {
+    if (!monitored) return std::nullopt;
+    cluster::HttpMonitoringClient client(*monitored, access.auth);
+    constexpr auto kTimeout = std::chrono::seconds(2);
+    const auto asked = base::current_clock().now();
+    const auto varz = client.request(cluster::MonitoringEndpoint::varz, {}, kTimeout);
+    // A container engine accepts connections to a published port that is not open, and closes them.
+    const bool is_silent = client.has_access() &&
+                           base::current_clock().now() - asked >= kTimeout / 2 && !varz &&
+                           varz.error().code == ErrorCode::timeout;
+    if (!varz && !is_silent) return std::nullopt;
+    if (varz) {
+      if (auto server = query_monitoring(*monitored, access)) return server;
+    }
+    return Error(ErrorCode::timeout, "the monitoring port does not respond");
+  };
+
+  if (auto server = ask_again()) return *std::move(server);
+  for (const auto& node : client_ports) {
+    if (auto server = config != nullptr ? query_client_port(node, *config) : std::nullopt)
+      return ask_again().value_or(*std::move(server));  // it may just have started
+  }
+  if (std::ranges::all_of(client_ports, is_client_port_closed)) return client_port_closed();
+  return ask_again().value_or(Error(ErrorCode::not_found, kNoMonitoring));
+}
+
 }  // namespace
 
 Result<DiscoveredServer> query_monitoring(plan::Node node, const Access& access) {
@@ -118,8 +159,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
                                         const Access& access,
                                         Trust trust) {
   Error failure(ErrorCode::not_found, kNoMonitoring);
-  Error closed(ErrorCode::timeout, "the client port is closed");
-  if (addresses.empty()) return closed;
+  if (addresses.empty()) return client_port_closed();
 
   const auto config = read_config(installation, addresses.front());
   const auto serves = [&](const plan::Address& address, config::Listener listener) {
@@ -133,6 +173,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
   };
 
   const auto& executor = installation.executor;
+  std::optional<plan::Node> monitored;  // with the monitoring port that the config names
   for (const auto& address : addresses) {
     if (serves_another_protocol(address)) continue;
     const plan::Node node{
@@ -142,6 +183,9 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
         .monitor_path = config ? config->http_base_path() : ""};
     auto server = query_monitoring(node, access);
     if (server) return server;
+    if (node.monitor_tls ||
+        (config && maps_to_port(address, config->http_address().port, installation)))
+      monitored = node;
     const auto tunnel = net::tunnel_status(std::vector{node}).failure;
     if (!tunnel.empty()) {
       failure = {ErrorCode::io, "cannot connect directly or through a tunnel: " + tunnel};
@@ -171,16 +215,14 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
       failure = std::move(server).error().in("no monitoring port found");
   }
 
-  const auto serves_clients = [&](const auto& address) {
-    return serves(address, config::Listener::clients);
-  };
-  if (config && std::ranges::none_of(addresses, serves_clients)) return closed;
+  std::vector<plan::Node> client_ports;
   for (const auto& address : addresses) {
-    if (failure.code != ErrorCode::not_found || !serves_clients(address)) continue;
-    if (auto server = query_client_port({.client = address, .executor = executor}, *config))
-      return *std::move(server);
+    if (!config || serves(address, config::Listener::clients))
+      client_ports.push_back({.client = address, .executor = executor});
   }
-  return failure;
+  if (client_ports.empty()) return client_port_closed();
+  if (failure.code != ErrorCode::not_found) return failure;
+  return find_without_monitoring(client_ports, monitored, config ? &*config : nullptr, access);
 }
 
 Result<DiscoveredServer> find_local_server(const plan::Address& address,

@@ -14,7 +14,10 @@ Inspection inspect_process(const plan::Node& node,
   if (sample != nullptr && sample->varz) return {};
   const auto facts = executor.facts();
   if (!facts) return {};
-  if (facts->running) return {.is_running = true};
+  // Kubernetes keeps reporting the last state of a Pod whose node has failed.
+  const bool may_be_stale = platform::uses_pod_template(node) &&
+                            (sample == nullptr || sample->contact == Contact::no_access);
+  if (facts->running) return may_be_stale ? Inspection() : Inspection{.is_running = true};
 
   // A process is looked up by its address, so a mistake in the plan can hide it.
   const bool is_down = (sample != nullptr && sample->contact != Contact::silent) ||
