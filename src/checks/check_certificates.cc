@@ -2,11 +2,10 @@
 #include "base/files.h"
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
+#include "checks/served_tls.h"
 #include "config/config_files.h"
 #include "findings/not_checked.h"
 #include "net/certificate.h"
-#include "net/dialer.h"
-#include "platform/platform.h"
 
 #include <algorithm>
 #include <optional>
@@ -16,11 +15,6 @@
 
 namespace checks {
 
-namespace {
-
-using config::Listener;
-using config::TlsOptions;
-
 const findings::Kind kCertificateInvalid(
     {.id = "certificate-invalid",
      .severity = findings::Severity::risk,
@@ -29,6 +23,11 @@ const findings::Kind kCertificateInvalid(
          "natsctl compares each certificate on disk with the one the server currently presents "
          "and, where known, with the CAs that the server's peers trust. Health gates would not "
          "catch a bad certificate after a reload, because existing connections stay open."});
+
+namespace {
+
+using config::Listener;
+using config::TlsOptions;
 
 const findings::Kind kCertificateChange(
     {.id = "certificate-change",
@@ -75,9 +74,6 @@ class CertificateCheck {
     const auto next = net::certificate_in(*pem);
     if (!next) return;
 
-    if (!next->is_current)
-      report_invalid(
-          file, "or its chain is expired or not yet valid. The expiry date is " + next->expires_at);
     // Servers of a cluster verify each other with the same ca_file.
     if (listener == Listener::cluster) report_invalid(file, find_ca_mismatch(tls, *pem));
 
@@ -205,23 +201,7 @@ class CertificateCheck {
   }
 
   base::Result<net::ServedTls> served_tls(Listener listener, const TlsOptions& tls) const {
-    const auto& node = running_.node;
-    const bool sends_info = listener == Listener::clients || listener == Listener::leafnodes;
-    const auto handshake =
-        sends_info && !tls.handshake_first ? net::Handshake::after_info : net::Handshake::first;
-    if (listener == Listener::clients) return net::served_tls(net::client_address(node), handshake);
-
-    const auto bound = running_.config.address(listener);
-    if (bound.port <= 0 || platform::traits_of(node.executor).has_own_network) {
-      return base::Error(base::ErrorCode::not_found,
-                         fmt::format("the address of the server's {} port is unknown",
-                                     config::block_of(listener)));
-    }
-    const bool is_wildcard = bound.host == "0.0.0.0" || bound.host == "::";
-    const bool is_local = bound.host == "127.0.0.1" || bound.host == "localhost";
-    const plan::Address address{is_wildcard || is_local ? node.client.host : bound.host,
-                                bound.port};
-    return net::served_tls(net::with_host_zone(address, node.executor), handshake);
+    return fetch_served_tls(running_.node, listener, running_.config.address(listener), tls);
   }
 
   void report_invalid(const std::string& file, const std::string& problem) {

@@ -8,6 +8,7 @@
 // or reload (invariant I5).
 namespace checks {
 
+extern const findings::Kind kCertificateInvalid;
 extern const findings::Kind kConfigRejected;
 extern const findings::Kind kConfigEdited;
 extern const findings::Kind kConfigMaybeEdited;
@@ -81,6 +82,9 @@ findings::Findings check_jetstream_toggle(const Input& input);
 // changed files that cannot be verified. Performs TLS handshakes on each server's client port and
 // on any port whose files have changed.
 findings::Findings check_certificates(const Input& input);
+
+// Reports certificates and JWTs that have expired or soon will; see expiry.h.
+findings::Findings check_expiry(const Input& input);
 
 // Checks that the directories of each server's log file, PID file and streams exist.
 findings::Findings check_directories(const Input& input);

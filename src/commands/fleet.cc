@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "base/wait.h"
 #include "base/workers.h"
+#include "findings/expires_soon.h"
 #include "output/table.h"
 #include "rules/advisories.h"
 #include "rules/catalog.h"
@@ -70,10 +71,14 @@ std::string health_cell(const ClusterReport& report) {
   std::vector<std::string> problems;
   for (const auto& problem : report.json["problems"].items())
     problems.emplace_back(base::trim(problem["name"].text() + " " + problem["state"].text()));
-  // Of the findings, `status` lists only damaged streams.
+  // Of the findings, `status` lists only damaged streams, certificates and JWTs.
   if (problems.empty() && report.json["reason"].is_null() && report.exit_code != run::kSuccess)
     return "unhealthy";
-  return problems.empty() ? "healthy" : base::first_few(problems, 1);
+  const bool expires = std::ranges::any_of(report.json["findings"].items(), [](const auto& one) {
+    return one["id"].text() == findings::kExpiresSoon.id;
+  });
+  return (problems.empty() ? "healthy" : base::first_few(problems, 1)) +
+         (expires ? ", " + findings::kExpiresSoon.id : "");
 }
 
 std::string advisories_cell(const ClusterReport& report) {
@@ -110,8 +115,11 @@ std::string verdict_cell(const ClusterReport& report) {
   if (const auto target = report.json["target"].text(); !target.empty())
     return "ready for " + target;
   const auto& advice = report.json["advice"];
-  const auto next = advice["recommended"].text(advice["smallest_fix"].text());
-  return next.empty() ? "passed" : "passed; upgrade to " + next;
+  const auto fix = advice["smallest_fix"].text();
+  const auto next = advice["recommended"].text(fix);
+  if (next.empty()) return "passed";
+  return "passed; upgrade to " + next +
+         (fix.empty() || fix == next ? "" : " (smallest fix: " + fix + ")");
 }
 
 std::vector<std::string> make_fleet_row(const ClusterReport& report, bool has_verdict) {

@@ -118,7 +118,7 @@ std::string findings_section(const Settings& settings,
   if (!text.empty()) text += "\n";
 
   std::vector<std::string> sentences;
-  const auto notes = ids_with(findings::Severity::note, found).size();
+  const auto notes = output::count_hidden_notes(found);
   if (notes > 0 && !settings.verbose) {
     sentences.push_back(fmt::format(
         "{} (-v shows {}).", base::count_of(notes, "note"), notes == 1 ? "it" : "them"));

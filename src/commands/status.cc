@@ -14,6 +14,7 @@
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "commands/cluster_summary.h"
+#include "commands/expiry_status.h"
 #include "commands/fleet.h"
 #include "commands/monitoring_proxy.h"
 #include "commands/review.h"
@@ -113,9 +114,14 @@ cluster::Inspections inspect_members(const Session& session, const cluster::Snap
   });
   for (const auto& name : session.found_down)
     inspections[name].is_running = inspections[name].is_running.value_or(false);
-  for (const auto& server : session.missing)
-    inspections[server.name].is_running = !server.is_down;
+  for (const auto& server : session.missing) {
+    if (server.is_down) inspections[server.name].is_running = false;
+  }
   return inspections;
+}
+
+bool has_expired_credential(const findings::Findings& expiry) {
+  return !output::ids_with(findings::Severity::error, expiry).empty();
 }
 
 // Limits the requests of `status --watch` to the hosts and the client ports.
@@ -128,14 +134,18 @@ class RecentInspections {
       ids.push_back(sample.varz ? sample.varz->server_id : sample.error);
     if (ids != ids_ || session.clock->now() - taken_ >= std::chrono::minutes(1)) {
       inspections_ = inspect_members(session, snapshot);
+      expiry_ = fetch_expiry_findings(session, snapshot, inspections_);
       ids_ = std::move(ids);
       taken_ = session.clock->now();
     }
     return inspections_;
   }
 
+  const findings::Findings& expiry() const { return expiry_; }
+
  private:
   cluster::Inspections inspections_;
+  findings::Findings expiry_;
   std::vector<std::string> ids_;
   base::Time taken_;
 };
@@ -166,7 +176,7 @@ Problems list_problems(const Session& session,
     problem->remedy = finding.remedy;
   }
   for (auto& problem : problems) {
-    if (problem.health == cluster::Health::down && session.plan.find(problem.node) == nullptr &&
+    if (problem.is_unavailable() && session.plan.find(problem.node) == nullptr &&
         cluster::find_follower(snapshot, problem.node))
       problem.remedy +=
           " If it was renamed or is permanently gone, see `natsctl repair --remove-peer`.";
@@ -330,14 +340,16 @@ base::Json logins_json(const Session& session, const cluster::Snapshot& now) {
   return json;
 }
 
-// Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
+// Adds the peers that neither the plan nor discovery knows, such as those of another cluster. A missing
+// server may be one of them under another name, and must not get two rows.
 void add_silent_peers(Session& session, const cluster::Snapshot& now) {
+  if (!session.missing.empty()) return;
   for (const auto& peer : cluster::peers_outside_of(now)) {
     const auto& name = peer.label();
     if (peer.is_silent() && peer.peer.has_name() && !session.plan.find(name) &&
         !std::ranges::contains(session.plan.excluded_servers, name) &&
         !std::ranges::contains(session.found_down, name))
-      session.found_down.push_back(name);
+      session.missing.push_back({name, "the meta leader has lost contact with it", false, false});
   }
 }
 
@@ -360,6 +372,9 @@ int print_status(Session session, LiveRun& live_run) {
   const auto drains = estimate_drain_times(session, snapshot);
   const auto inspections = inspect_members(session, snapshot);
   const auto problems = list_problems(session, snapshot, inspections);
+  auto found = fetch_expiry_findings(session, snapshot, inspections);
+  const bool has_error = !damage.empty() || has_expired_credential(found);
+  findings::append(found, damage);
   const auto wait = live_run.describe_wait(snapshot);
   const auto path = live_run.describe_path(snapshot);
   const auto controller =
@@ -371,7 +386,7 @@ int print_status(Session session, LiveRun& live_run) {
     if (const auto& temp = session.plan.temp_node;
         temp && std::ranges::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
-    if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
+    if (!found.empty()) json.set("findings", output::findings_json(found, {}));
     if (!wait.empty()) json.set("waiting", wait);
     if (!path.empty()) json.set("between_hops", path);
     if (!controller.empty()) {
@@ -398,12 +413,12 @@ int print_status(Session session, LiveRun& live_run) {
     if (const auto run = describe_unfinished_run(unfinished); !run.empty() && wait.empty())
       text += output::wrap(run, terminal.width) +
               remedies_text(session.settings, rollback_commands(unfinished));
-    if (!damage.empty())
-      text += "\n" + output::findings_text(damage, {}, terminal) + "\n" +
-              remedies_text(session.settings, {run::repair_command()});
+    if (const auto lines = output::findings_text(found, {}, terminal); !lines.empty())
+      text += "\n" + lines;
+    if (!damage.empty()) text += "\n" + remedies_text(session.settings, {run::repair_command()});
     output::print(legend_of(table, text, terminal) + text);
   }
-  return damage.empty() ? exit_code_for(session, problems) : run::kRefused;
+  return has_error ? run::kRefused : exit_code_for(session, problems);
 }
 
 int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval) {
@@ -445,6 +460,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
                                   problems,
                                   printer.terminal().width - 1);
     text += output::wrap(live_run.describe_path(snapshot), printer.terminal().width - 1);
+    text += output::findings_text(recent.expiry(), {}, printer.terminal());
     text.insert(0, legend_of(table, text, printer.terminal()));
     for (auto& line : base::split(text, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
@@ -457,7 +473,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
         output::print_line(line);
     }
   } while (session.clock->wait(interval, session.settings.graceful()));
-  return exit_code_for(session, problems);
+  return has_expired_credential(recent.expiry()) ? run::kRefused : exit_code_for(session, problems);
 }
 
 }  // namespace

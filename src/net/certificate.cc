@@ -57,6 +57,24 @@ bool is_current(const X509* certificate) {
          X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
 }
 
+// "99991231235959Z" stands for no expiry, and is beyond the range of WallTime.
+// Source: RFC 5280, section 4.1.2.5.
+base::WallTime to_wall_time(const ASN1_TIME* time) {
+  constexpr std::time_t kLatest = 7'258'118'400;  // the year 2200
+  std::tm parts{};
+  ASN1_TIME_to_tm(time, &parts);
+  return base::WallTime(std::chrono::seconds(std::clamp<std::time_t>(timegm(&parts), 0, kLatest)));
+}
+
+Validity validity_of(const X509* certificate) {
+  std::array<char, ub_common_name + 1> name{};
+  X509_NAME_get_text_by_NID(
+      X509_get_subject_name(certificate), NID_commonName, name.data(), name.size());
+  return {name.data(),
+          to_wall_time(X509_get0_notBefore(certificate)),
+          to_wall_time(X509_get0_notAfter(certificate))};
+}
+
 std::vector<X509*> to_vector(const STACK_OF(X509) * list) {
   std::vector<X509*> certificates;
   for (int i = 0; i < sk_X509_num(list); ++i)
@@ -91,6 +109,8 @@ Certificate read_certificate(X509* certificate, const std::vector<X509*>& others
       .issuer = std::to_string(X509_issuer_name_hash(chain.back())) +
                 extension_text(chain.back(), NID_authority_key_identifier)};
 
+  std::ranges::transform(chain, std::back_inserter(result.chain), validity_of);
+
   const auto usage = X509_get_extended_key_usage(certificate);
   if ((usage & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0) result.purposes.insert("serverAuth");
   if ((usage & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0) result.purposes.insert("clientAuth");
@@ -109,6 +129,13 @@ std::vector<X509Owner> certificates_in(const std::string& pem) {
     certificates.emplace_back(next);
   ERR_clear_error();
   return certificates;
+}
+
+std::vector<X509*> to_vector(const std::vector<X509Owner>& certificates) {
+  std::vector<X509*> all;
+  for (const auto& certificate : certificates)
+    all.push_back(certificate.get());
+  return all;
 }
 
 void free_list(STACK_OF(X509) * list) {
@@ -172,10 +199,28 @@ int keep_certificate(int, X509_STORE_CTX* store) {
 Result<Certificate> certificate_in(const std::string& pem) {
   const auto certificates = certificates_in(pem);
   if (certificates.empty()) return Error(ErrorCode::invalid, "no certificate found");
-  std::vector<X509*> all;
-  for (const auto& certificate : certificates)
-    all.push_back(certificate.get());
-  return read_certificate(all.front(), all);
+  return read_certificate(certificates.front().get(), to_vector(certificates));
+}
+
+std::vector<Validity> chain_in(const std::string& pem, const std::string& authorities) {
+  const auto own = certificates_in(pem);
+  if (own.empty()) return {};
+  const auto trusted = certificates_in(authorities);
+  std::vector<Validity> chain;
+  for (auto* certificate : chain_of(own.front().get(), to_vector(own))) {
+    chain.push_back(validity_of(certificate));
+    // A renewed CA may be listed next to its predecessor.
+    std::vector<Validity> issuers;
+    for (const auto& authority : trusted) {
+      if (X509_cmp(authority.get(), certificate) == 0) return chain;
+      if (X509_check_issued(authority.get(), certificate) == X509_V_OK)
+        issuers.push_back(validity_of(authority.get()));
+    }
+    if (issuers.empty()) continue;
+    chain.push_back(std::ranges::max(issuers, {}, &Validity::not_after));
+    break;
+  }
+  return chain;
 }
 
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities) {

@@ -10,10 +10,20 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 // Inspects server TLS certificates. A running server presents the certificate that it loaded, which
 // may differ from the one on disk.
 namespace net {
+
+// The period in which one certificate is valid.
+struct Validity {
+  std::string common_name;  // of its subject; may be empty
+  base::WallTime not_before;
+  base::WallTime not_after;
+
+  bool operator==(const Validity&) const = default;
+};
 
 struct Certificate {
   std::string sha256;       // SHA-256 of the whole certificate, lowercase hex
@@ -24,6 +34,7 @@ struct Certificate {
   std::string issuer = {};
   std::set<std::string> purposes = {};  // "serverAuth" and/or "clientAuth"; defaults to both
   std::set<std::string> hosts = {};     // SANs, e.g. "DNS:nats.example", "IP Address:10.0.0.1"
+  std::vector<Validity> chain = {};     // of the certificate, then of its intermediates
 
   // Returns whether one of the SANs matches a host name or IP address. Source: RFC 9525, section 6.
   bool covers(const std::string& host) const;
@@ -34,6 +45,10 @@ struct Certificate {
 // Returns the first (leaf) certificate in a PEM bundle. The remaining certificates are treated as
 // its chain.
 base::Result<Certificate> certificate_in(const std::string& pem);
+
+// Returns the validity of the first certificate in `pem`, and then of each issuer, up to one of
+// `authorities` if there is one. Empty if `pem` has no certificate.
+std::vector<Validity> chain_in(const std::string& pem, const std::string& authorities);
 
 // Returns whether the first certificate in `pem` was signed by one of the given CAs, either
 // directly or through the intermediates that follow it. Uses the system trust store if no CAs are

@@ -3,6 +3,7 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "findings/expires_soon.h"
 #include "nats/protocol.h"
 
 #include <algorithm>
@@ -120,7 +121,8 @@ std::string findings_text(const findings::Findings& found,
   std::string text;
   std::vector<std::string> accepted_ids;
   for (const auto& block : merge_findings(found, accepted)) {
-    if (terminal.verbose || block.standing >= Standing::risk) {
+    if (terminal.verbose || block.standing >= Standing::risk ||
+        block.variants.front().finding.id == findings::kExpiresSoon.id) {
       text += heading_of(block, terminal);
       for (const auto& sentence : sentences_of(block))
         text += wrap(sentence, terminal.width, kFindingIndent);
@@ -149,6 +151,12 @@ std::vector<std::string> ids_with(Severity severity, const findings::Findings& f
       ids.push_back(finding.id);
   }
   return ids;
+}
+
+std::size_t count_hidden_notes(const findings::Findings& found) {
+  auto ids = ids_with(Severity::note, found);
+  std::erase(ids, findings::kExpiresSoon.id);
+  return ids.size();
 }
 
 base::Json findings_json(const findings::Findings& found, const findings::Acceptances& accepted) {

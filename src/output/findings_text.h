@@ -19,7 +19,8 @@ namespace output {
 //         Publishers and consumers fail while its server restarts.
 //         Scale the stream to three replicas.
 //
-// Unless the terminal is verbose, notes are left out and accepted risks share one line.
+// Unless the terminal is verbose, accepted risks share one line, and notes other than expires-soon are
+// left out.
 std::string findings_text(const findings::Findings& found,
                           const findings::Acceptances& accepted,
                           const Terminal& terminal);
@@ -30,6 +31,9 @@ std::string explain_accounts(std::string_view text);
 
 // Returns the distinct IDs of the findings with this severity.
 std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found);
+
+// Returns the number of IDs that findings_text() shows only on a verbose terminal.
+std::size_t count_hidden_notes(const findings::Findings& found);
 
 // Returns the findings as a JSON array, merging those that differ only in their subject:
 //

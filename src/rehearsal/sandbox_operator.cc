@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "config/config_editor.h"
+#include "nats/jwt.h"
 #include "nats/nkey.h"
 
 #include <fmt/format.h>
@@ -35,17 +36,11 @@ Result<std::string> sign_jwt(Json claims, const NkeyPair& signer) {
   return text + "." + base::to_base64url(TRY(nats::nkey_sign(signer.seed, text)));
 }
 
-Result<Json> decode_claims(const std::string& jwt) {
-  const auto parts = base::split(jwt, '.');
-  if (parts.size() != 3) return Error(ErrorCode::invalid, "not a valid JWT");
-  return Json::parse(TRY(base::from_base64(parts[1])));
-}
-
 // Signs an account again, with an additional signing key.
 Result<std::string> adopt_account(const std::string& jwt,
                                   const NkeyPair& own_operator,
                                   const NkeyPair& signing_key) {
-  auto claims = TRY(decode_claims(jwt));
+  auto claims = TRY(nats::decode_claims(jwt));
   auto account = claims["nats"];
   auto keys = Json(account["signing_keys"].items());
   keys.push(signing_key.public_key);
@@ -57,7 +52,7 @@ Result<std::string> adopt_account(const std::string& jwt,
 // Keeps the original system account, which may be set only in the operator JWT.
 Json operator_claims(const config::ServerConfig& config) {
   auto own = Json::object({{"type", "operator"}, {"version", kClaimsVersion}});
-  const auto claims = decode_claims(config.operator_jwt());
+  const auto claims = nats::decode_claims(config.operator_jwt());
   const auto system = claims ? (*claims)["nats"]["system_account"].text() : std::string();
   if (!system.empty()) own.set("system_account", system);
   return own;

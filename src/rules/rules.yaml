@@ -46,6 +46,8 @@ behaviors:
   meta-rescue: ">=2.15"
   # `-t --test_reload FILE` says whether a reload can apply that file. Source: commit 91180886c; seen with 2.15.4.
   tests-reloads: ">=2.15.3"
+  # A server does not start with an expired operator JWT. Older ones ignore the expiry. Source: commit 01f9d1372; seen with 2.15.4.
+  rejects-expired-operator: ">=2.15.4"
   # The feature flag js_ack_fc_v2 is on by default. This serves until the target itself can be asked. Source: commit 6634999b0.
   acks-name-domain: ">=2.16"
 

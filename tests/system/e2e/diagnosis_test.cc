@@ -7,6 +7,7 @@
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/operator_setup.h"
 #include "tests/support/stalled_store.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
@@ -231,6 +232,50 @@ TEST_SUITE("diagnosis") {
 
     set_limit("100MB");
     apply_remedy(testbed, {"reload"});
+  }
+
+  TEST_CASE(
+      "a route certificate is named before it expires, and then blocks until it is reloaded") {
+    const support::Authority authority;
+    const auto certificate = authority.issue("routes", "server");
+    auto options = diagnosed_cluster(false);
+    options.cluster = authority.tls_block(certificate);
+    SUBCASE("without its expiry in /varz") {}
+    SUBCASE("with it") {
+      options.from = options.to = support::Release::real("2.15");
+    }
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto finds = [&](const std::string& command, const std::string& id, int exit_code) {
+      const auto result = testbed.natsctl({command, testbed.plan()});
+      CHECK_MESSAGE(result.exit_code == exit_code, result.text);
+      return support::finds(result.text, id);
+    };
+    CHECK_FALSE(finds("status", "expires-soon", 0));
+    authority.shorten(certificate, std::chrono::hours(2));
+    CHECK(finds("status", "expires-soon", 0));
+    CHECK(finds("check", "expires-soon", 0));
+
+    authority.shorten(certificate, std::chrono::minutes(2));
+    apply_remedy(testbed, {"reload"});
+    authority.issue("routes", "server");  // only on disk
+    CHECK(finds("status", "credential-expired", 3));
+    CHECK(finds("restart", "credential-expired", 3));
+    apply_remedy(testbed, {"reload"});
+    CHECK_FALSE(finds("status", "expires-soon", 0));
+  }
+
+  TEST_CASE("an account JWT is named before it expires") {
+    const support::OperatorSetup setup({{"red", "@now+3600@"}, {"blue", "@now+9000000@"}});
+    auto options = diagnosed_cluster(false);
+    options.users = setup.config;
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto status = testbed.natsctl({"status", testbed.plan()});
+    CAPTURE(status.text);
+    CHECK(status.exit_code == 0);
+    CHECK(status.has("JWT of the account red expires"));
+    CHECK_FALSE(status.has("account blue"));
   }
 
   TEST_CASE("an expired certificate is shown until a reload renews it") {
