@@ -36,6 +36,7 @@ std::string format_span(base::nanoseconds span) {
   const auto count = [&](base::nanoseconds unit, const char* name) {
     return base::count_of(static_cast<std::size_t>((span + unit / 2) / unit), name);
   };
+  if (span < 1min) return "less than a minute";
   if (span >= 48h) return count(24h, "day");
   return span >= 2h ? count(1h, "hour") : count(1min, "minute");
 }
@@ -86,8 +87,8 @@ bool is_needed_for(const Restarts& restarts,
 }
 
 std::string remedy_for(const Credential& credential) {
-  if (credential.use == Use::account) return "Renew the JWT.";
-  return "Renew it unless that is done, and run `natsctl reload`.";
+  if (credential.use == Use::account) return "Renew the account JWT, and push it to the servers.";
+  return "Renew the file unless that is done, and run `natsctl reload`.";
 }
 
 std::optional<findings::Finding> report_credential(const Credential& credential,

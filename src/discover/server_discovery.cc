@@ -87,18 +87,23 @@ std::vector<std::string> describe_problems(const Candidates& candidates) {
   return lines;
 }
 
-std::optional<MissingServer> find_connect_failure(const plan::Address& address) {
-  const auto socket = net::dial(address, std::chrono::seconds(1));
-  if (socket) return std::nullopt;
-  const bool is_closed = socket.error().code == ErrorCode::refused;
-  return MissingServer{
-      address.text(), is_closed ? "connection refused" : socket.error().what, false, is_closed};
-}
-
 // Describes why no cluster member is known at an address.
 MissingServer missing_at(const plan::Address& address) {
-  return find_connect_failure(address).value_or(MissingServer{
-      address.text(), "the port is open, but no such cluster member was found", false, false});
+  const auto socket = net::dial(address, std::chrono::seconds(1));
+  if (socket)
+    return {address.text(), "the port is open, but no such cluster member was found", false, false};
+  const bool is_closed = socket.error().code == ErrorCode::refused;
+  return {address.text(), is_closed ? "connection refused" : socket.error().what, false, is_closed};
+}
+
+// A run may have started its temporary node between the search of that host and the other requests.
+bool has_unknown_temp_node(const std::vector<DiscoveredServer>& servers) {
+  if (platform::traits_of(servers.front().installation.executor).starts_from_template) return false;
+  return std::ranges::any_of(missing_peers(servers),
+                             [](const auto& peer) { return is_temp_node(peer); }) ||
+         std::ranges::any_of(servers, [](const DiscoveredServer& server) {
+           return is_temp_node(server) && !temp_node_of(server.installation);
+         });
 }
 
 class ClusterSearch {
@@ -491,18 +496,7 @@ class ClusterSearch {
         server.installation = *local;
       return server;
     };
-    for (auto& server : concurrently(missing, inspect)) {
-      // A dead host keeps its routes for minutes. Its server is missing, and not without monitoring.
-      if (purpose_ == Purpose::status && server.is_reported_only && access_.auth.empty()) {
-        const auto place = client_address(server);
-        if (std::ranges::contains(unreachable_, place.text(), &MissingServer::name)) continue;
-        if (auto failure = find_connect_failure(place)) {
-          unreachable_.push_back(*std::move(failure));
-          continue;
-        }
-      }
-      add(std::move(server));
-    }
+    add(concurrently(missing, inspect));
   }
 
   // A server without monitoring does not report its routes. Its peers are at the addresses that it
@@ -741,8 +735,10 @@ class ClusterSearch {
     };
     if (std::ranges::any_of(servers(), has_its_name)) return;
 
-    awaited_.names.push_back(varz.server_name == varz.server_id ? client_address(*server).text()
-                                                                : varz.server_name);
+    // `status` polls it anyway, and should not stall during a run.
+    if (purpose_ != Purpose::status)
+      awaited_.names.push_back(varz.server_name == varz.server_id ? client_address(*server).text()
+                                                                  : varz.server_name);
     add(*std::move(server));
   }
 
@@ -819,7 +815,6 @@ class ClusterSearch {
     };
     consider(missing_hosts());
     consider(unidentified_members_);
-    consider(unreachable_);
     consider(missing_at_addresses(unconfirmed_urls_));
     awaited_.is_certain = !names.empty() || !found_.absent.empty() || !missing.empty();
     // A StatefulSet names all its members, and a peer that was not found may be at any route.
@@ -840,21 +835,30 @@ class ClusterSearch {
       if (server.is_down) names.push_back(server.name);
     }
     std::erase_if(names, [&](const auto& name) { return is_gone(name); });
-    if (!names.empty() || !found_.obstacles.empty() || !unreachable_.empty()) return;
+    if (!names.empty() || !found_.obstacles.empty() || (merges && !missing.empty())) return;
     for (const auto& peer : peers)  // it may have exited during the search
       names.push_back(peer.remote_name.value_or(peer.ip));
   }
 
   // `routed` are the peers that were not found although they still have routes.
   void merge_missing_with(const std::vector<nats::RoutePeer>& routed) {
-    // A routed peer is then a gap of the plan. A StatefulSet or an engine lists all that can run.
+    // A StatefulSet or an engine lists all that can run. A peer without a name is a gap of the plan.
     const bool lists_all = !platform::is_empty(search_) && search_.hosts.empty();
-    if (found_.missing.empty() && (!routed.empty() || lists_all)) return;
+    const auto has_name = [](const nats::RoutePeer& peer) {
+      return peer.remote_name.value_or(peer.remote_id) != peer.remote_id;
+    };
+    if (found_.missing.empty()) {
+      if (lists_all || !std::ranges::all_of(routed, has_name)) return;
+      for (const auto& peer : routed)
+        found_.missing.push_back(
+            {peer.ip,
+             "no monitoring port answers; if it has one, add its host or URL to the command",
+             false,
+             false});
+    }
     auto names = found_.absent;
     for (const auto& peer : routed)
-      names.push_back(peer.remote_name.value_or(peer.remote_id) == peer.remote_id
-                          ? peer.ip
-                          : *peer.remote_name);
+      names.push_back(has_name(peer) ? peer.remote_name.value_or("") : peer.ip);
     found_.missing = merge_missing(names, std::move(found_.missing), routed.empty());
     if (!found_.missing.empty()) found_.absent.clear();
   }
@@ -906,7 +910,6 @@ class ClusterSearch {
   std::vector<std::string> empty_hosts_;  // named by the operator, but without a running member
   std::vector<MissingServer> unidentified_members_;  // named by the operator, and running
   std::vector<plan::Address> unconfirmed_urls_;      // named by the operator, but led to no server
-  std::vector<MissingServer> unreachable_;           // client ports of route peers
   Errors unanswered_;                                // of these hosts and URLs
   std::map<std::string, Error> host_errors_;
   Awaited awaited_;
@@ -925,12 +928,15 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
   Result<FoundServers> found = FoundServers();
   base::Wait wait{.timeout = kShortRestartTimeout, .interval = std::chrono::milliseconds(500)};
 
+  bool is_first = true;
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
     ClusterSearch attempt(search, access, purpose, gone);
     found = attempt.find(urls);
     // A server on such a host is not about to finish a restart, and `status` should be quick.
     if (purpose == Purpose::status && attempt.has_unresponsive_host()) return true;
+    if (found && has_unknown_temp_node(found->servers) && std::exchange(is_first, false))
+      return false;
     const auto& awaited = attempt.awaited();
     if (awaited.is_certain) wait.timeout = timeout;
     wait.progress = fmt::format("waiting up to {} for {}, which may be restarting",

@@ -23,6 +23,7 @@ using findings::Severity;
 constexpr int kFindingIndent = 6;
 constexpr std::size_t kMaxSubjects = 5;
 constexpr std::size_t kMaxVariants = 4;
+constexpr std::size_t kMaxExpiries = 15;  // each needs its own renewal
 
 // In the order in which they are printed.
 enum class Standing { note, accepted, risk, error };
@@ -44,6 +45,10 @@ struct Block {
   Standing standing;
   std::vector<Merged> variants;
 };
+
+bool is_about_expiry(const Block& block) {
+  return block.variants.front().finding.id == findings::kExpiresSoon.id;
+}
 
 std::vector<Block> merge_findings(const findings::Findings& found,
                                   const findings::Acceptances& accepted) {
@@ -97,7 +102,8 @@ std::vector<std::string> sentences_of(const Block& block) {
       sentences.push_back(sentence);
   };
 
-  const std::span shown(block.variants.data(), std::min(block.variants.size(), kMaxVariants));
+  const auto limit = is_about_expiry(block) ? kMaxExpiries : kMaxVariants;
+  const std::span shown(block.variants.data(), std::min(block.variants.size(), limit));
   for (const auto& [finding, subjects] : shown) {
     const bool names_subjects = block.variants.size() > 1 && !subjects.empty();
     add(names_subjects ? base::first_few(subjects, kMaxSubjects) + ": " + finding.what
@@ -121,8 +127,7 @@ std::string findings_text(const findings::Findings& found,
   std::string text;
   std::vector<std::string> accepted_ids;
   for (const auto& block : merge_findings(found, accepted)) {
-    if (terminal.verbose || block.standing >= Standing::risk ||
-        block.variants.front().finding.id == findings::kExpiresSoon.id) {
+    if (terminal.verbose || block.standing >= Standing::risk || is_about_expiry(block)) {
       text += heading_of(block, terminal);
       for (const auto& sentence : sentences_of(block))
         text += wrap(sentence, terminal.width, kFindingIndent);

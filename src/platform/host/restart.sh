@@ -67,10 +67,11 @@ find_processes() {
 }
 
 # PID: true if it runs a server, under any name. Other binaries are read only for processes that catch SIGUSR1, SIGUSR2 and SIGURG, as
-# every Go program does. Without access to the process, its first argument stands in for its binary.
+# every Go program does. Without access to the process, its first argument stands in for its binary. natsctl's own test servers
+# do not count; see test_processes.cc.
 is_server_process() {
   read -r process_name 2>/dev/null <"/proc/$1/comm" || return 1
-  case $process_name in nats-server* | nats-broker*) return 0 ;; esac
+  case $process_name in nats-server* | nats-broker*) return 0 ;; natsctl-running | natsctl-target) return 1 ;; esac
   start_ticks "$1" >/dev/null
   # shellcheck disable=SC2086
   set -- "$1" ${stat##*) }

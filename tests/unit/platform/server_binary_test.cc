@@ -23,9 +23,14 @@ TEST_SUITE("platform: server binaries") {
         platform::is_local_server_binary(dir.file("help", "\nUsage: nats-server [options]\n")));
 
     const support::ServerProcess server({.release = release});
+    auto tested = release;
+    tested.binary = dir / "natsctl-target";
+    std::filesystem::copy_file(release.binary, tested.binary);
+    const support::ServerProcess test_server({.release = tested});
     const auto response = platform::run_host_script(*net::local_transport(), {}, {"servers"});
     REQUIRE_MESSAGE(response, (response ? "" : response.error().what));
-    CHECK(std::ranges::contains(
-        platform::read_servers(*response), release.binary, &platform::DiscoveredProcess::binary));
+    const auto found = platform::read_servers(*response);
+    CHECK(std::ranges::contains(found, release.binary, &platform::DiscoveredProcess::binary));
+    CHECK_FALSE(std::ranges::contains(found, tested.binary, &platform::DiscoveredProcess::binary));
   }
 }
