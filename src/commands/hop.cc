@@ -12,6 +12,7 @@
 #include "commands/previous_run.h"
 #include "commands/review.h"
 #include "commands/run_controls.h"
+#include "commands/same_cluster.h"
 #include "commands/unfinished_run.h"
 #include "commands/window.h"
 #include "parity/test_target.h"

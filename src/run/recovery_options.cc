@@ -62,6 +62,11 @@ bool is_rollback_worth_offering(const RunState& state) {
           std::ranges::any_of(nodes_to_roll_back(state), is_restarted));
 }
 
+// `natsctl abort CLUSTER` without the journal starts such a run, which only cleans up.
+bool only_aborts_predecessor(const RunState& state) {
+  return state.predecessor && state.request == ControlRequest::abort && state.ever_touched.empty();
+}
+
 // A finished run cannot be resumed, but its command can be repeated.
 bool is_worth_repeating(const RunState& state) {
   // A repeated command verifies these results again. Steps remain only if they were rolled back.
@@ -69,6 +74,7 @@ bool is_worth_repeating(const RunState& state) {
   if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed)
     return are_steps_done;
   if (state.reason == Reason::replicas_kept) return true;
+  if (only_aborts_predecessor(state)) return false;
   return !are_steps_done && state.reason != Reason::rolled_back &&
          state.reason != Reason::superseded;
 }
@@ -273,6 +279,7 @@ std::string describe_wait(const RunState& state) {
 
 std::string describe_servers(const RunState& state) {
   if (result_of(state) == Reason::superseded) return "This run will make no further changes.";
+  if (only_aborts_predecessor(state)) return "Each server keeps the version that it runs.";
   // An earlier hop has restarted the servers, even if this one has not.
   const bool is_first_hop = !is_later_hop(state.run);
   if (is_first_hop && state.ever_touched.empty()) return "Nothing was changed.";
