@@ -195,7 +195,7 @@ foreach(directory log net ocsp websocket s2 protocol subjects claims accounts di
 endforeach()
 
 # natsctl, in dependency order.
-foreach(directory findings rules plan playbook net platform cluster backup probe parity release config clients canary gates discover checks actions run output web commands rehearsal controller cli)
+foreach(directory findings rules plan playbook net platform cluster backup probe parity release config clients canary gates discover checks manifests actions run output web commands rehearsal controller cli)
   add_subdirectory(src/${directory})
 endforeach()
 

@@ -46,6 +46,10 @@ struct Input {
   platform::Executors& executors;
   cluster::Poller* poller;
 
+  // The configs and hosts describe manifests that have not been applied, and the executors can only
+  // read their files. Checks marked Needs::files run too, even without a poller.
+  bool is_proposal = false;
+
   // Returns the state of the node's host, or nullptr if the host cannot be reached.
   const platform::Facts* host(const std::string& node) const {
     const auto at = hosts.find(node);

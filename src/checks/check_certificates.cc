@@ -201,6 +201,8 @@ class CertificateCheck {
   }
 
   base::Result<net::ServedTls> served_tls(Listener listener, const TlsOptions& tls) const {
+    if (running_.input.poller == nullptr)
+      return base::Error(base::ErrorCode::not_found, "it has no access to the server");
     return fetch_served_tls(running_.node, listener, running_.config.address(listener), tls);
   }
 

@@ -8,9 +8,11 @@
 #include "cluster/client_library.h"
 #include "cluster/io/fetch_interest.h"
 #include "config/access.h"
+#include "config/config_editor.h"
 #include "config/differences.h"
 #include "config/flows.h"
 #include "config/server_settings.h"
+#include "nats/protocol.h"
 #include "net/secret.h"
 #include "platform/platform.h"
 
@@ -244,7 +246,8 @@ void add_changed_secret(ConfigChanges& changes,
   const auto auth_settings = running.config.client_auth();
   if (!auth_settings || !auth_settings->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
-  if (!secret || secret->empty() || *secret == auth_settings->passwords.at(auth.user)) return;
+  const auto& next = auth_settings->passwords.at(auth.user);
+  if (!secret || secret->empty() || *secret == next || next == config::kRemovedSecret) return;
   if (!try_login(running.input.plan, running.node, auth)) return;  // check_credentials() reports it
   changes.push_back(
       {"authorization",
@@ -275,7 +278,8 @@ void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
 
 using AuthSettingsGetter = std::optional<config::AuthSettings> (config::ServerConfig::*)() const;
 
-// Returns the users whose password changes with the new files. Hashed passwords are not compared.
+// Returns the users whose password changes with the new files. Hashed and unknown passwords
+// are not compared.
 std::set<std::string> users_with_new_password(const RunningNode& running,
                                               AuthSettingsGetter auth_of) {
   std::set<std::string> users;
@@ -285,7 +289,8 @@ std::set<std::string> users_with_new_password(const RunningNode& running,
   if (!present || !next) return users;
   for (const auto& [user, password] : next->passwords) {
     if (!user.empty() && present->passwords.contains(user) &&
-        present->passwords.at(user) != password)
+        present->passwords.at(user) != password && password != config::kRemovedSecret &&
+        present->passwords.at(user) != config::kRemovedSecret)
       users.insert(user);
   }
   return users;
@@ -309,7 +314,8 @@ std::set<std::string> find_rejected_passwords(const RunningNode& running,
   for (const auto& client : clients) {
     if ((client.type.empty() || client.type == "nats") && !cluster::is_leaf_node(client) &&
         !cluster::is_natsctl_client(client) && !client.authorized_user.empty() &&
-        next.passwords.contains(client.authorized_user))
+        next.passwords.contains(client.authorized_user) &&
+        next.passwords.at(client.authorized_user) != config::kRemovedSecret)
       connected.insert(client.authorized_user);
   }
   if (connected.empty() || !may_have_new_secrets(running)) return {};
@@ -370,6 +376,8 @@ void add_lost_clients(ConfigChanges& changes,
   std::vector<std::string> moved;
   for (const auto& client : clients) {
     if (!config::uses_client_auth(client, config)) continue;
+    // Another check may be trying to connect without credentials at this moment.
+    if (client.authorized_user.empty() && cluster::is_natsctl_client(client)) continue;
     const auto next = with_new_password.contains(client.authorized_user)
                           ? std::nullopt
                           : config::next_account(client, *auth_settings);
@@ -395,6 +403,32 @@ void add_lost_clients(ConfigChanges& changes,
   }
 }
 
+void add_flow_change(ConfigChanges& changes,
+                     const std::string& verb,
+                     const std::vector<std::string>& flows) {
+  if (flows.empty()) return;
+  changes.push_back({"imports_and_mappings",
+                     fmt::format("{} the following: {}", verb, base::first_few(flows, 5)),
+                     "Streams and subscribers would silently stop receiving these messages."});
+}
+
+// `present` has the flows of each account, by its name.
+void add_flow_changes(ConfigChanges& changes,
+                      const std::map<std::string, config::Flows>& present,
+                      const config::Flows& next) {
+  std::vector<std::string> lost;
+  std::vector<std::string> added;
+  for (const auto& [account, flows] : present) {
+    std::ranges::set_difference(flows.imports, next.imports, std::back_inserter(lost));
+    std::ranges::set_difference(flows.mappings, next.mappings, std::back_inserter(lost));
+    std::ranges::copy_if(next.mappings, std::back_inserter(added), [&](const auto& mapping) {
+      return mapping.starts_with(account + " maps ") && !flows.mappings.contains(mapping);
+    });
+  }
+  add_flow_change(changes, "removes", lost);
+  add_flow_change(changes, "adds", added);
+}
+
 // Detects changed imports and mappings, which can stop messages while all health checks pass.
 base::Result<void> add_changed_flows(ConfigChanges& changes,
                                      const RunningNode& running,
@@ -408,8 +442,6 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
       !running.pending_edit())
     return {};
 
-  std::vector<std::string> lost;
-  std::vector<std::string> added;
   constexpr std::size_t kMaxRequests = 4;
   auto responses = base::map_concurrently(accounts, kMaxRequests, [&](const std::string& account) {
     return running.input.poller->request(running.node.name,
@@ -417,25 +449,12 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
                                          base::Json::object({{"account", account}}));
   });
 
+  std::map<std::string, config::Flows> present;
   for (std::size_t i = 0; i < accounts.size(); ++i) {
-    const auto& account = accounts[i];
     const auto accountz = TRY(std::move(responses[i]));
-    const auto present = config::flows_of(accountz["account_detail"]);
-    std::ranges::set_difference(present.imports, on_disk->imports, std::back_inserter(lost));
-    std::ranges::set_difference(present.mappings, on_disk->mappings, std::back_inserter(lost));
-    std::ranges::copy_if(on_disk->mappings, std::back_inserter(added), [&](const auto& mapping) {
-      return mapping.starts_with(account + " maps ") && !present.mappings.contains(mapping);
-    });
+    present[accounts[i]] = config::flows_of(accountz["account_detail"]);
   }
-
-  const auto add = [&](const std::string& verb, const std::vector<std::string>& flows) {
-    if (flows.empty()) return;
-    changes.push_back({"imports_and_mappings",
-                       fmt::format("{} the following: {}", verb, base::first_few(flows, 5)),
-                       "Streams and subscribers would silently stop receiving these messages."});
-  };
-  add("removes", lost);
-  add("adds", added);
+  add_flow_changes(changes, present, *on_disk);
   return {};
 }
 
@@ -487,7 +506,27 @@ void add_lost_routes(ConfigChanges& changes, const RunningNode& running) {
                      "Keep the routes until these servers have left the cluster."});
 }
 
+// The recorded config stands in for the server. check_proposed_users() covers the recorded clients.
+ConfigChanges find_recorded_changes(const RunningNode& running) {
+  const auto* recorded = running.config.replaced();
+  const auto& current = recorded ? *recorded : running.config;
+  auto accounts = current.accounts();
+  ConfigChanges changes;
+  add_changed_settings(changes, running, accounts);
+  add_hidden_streams(changes, running);
+  add_lost_routes(changes, running);
+  if (const auto next = config::flows_in(running.config); next && config::flows_in(current)) {
+    accounts.emplace_back(nats::kGlobalAccount);
+    std::map<std::string, config::Flows> present;
+    for (const auto& account : accounts)
+      present[account] = config::flows_in(current, account);
+    add_flow_changes(changes, present, *next);
+  }
+  return changes;
+}
+
 base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
+  if (running.input.poller == nullptr) return find_recorded_changes(running);
   const auto accounts = TRY(running.input.poller->accounts(running.node.name));
   const auto clients = TRY(running.input.poller->clients(running.node.name));
   ConfigChanges changes;

@@ -69,16 +69,6 @@ const findings::Kind kConfigRejected(
                     "The running server is unaffected, because it loaded an earlier config.",
      .source = "nats-server server/server.go, validateOptions"});
 
-namespace {
-
-const findings::Kind kConfigUnreadable(
-    {.id = "config-unreadable",
-     .severity = findings::Severity::error,
-     .why = "natsctl cannot predict how the server will behave after a restart.",
-     .explanation = "natsctl reads each config on the server's host, resolving includes and the "
-                    "server's environment variables. If a file is missing or malformed, the server "
-                    "would fail to start too. The remaining checks for this config are skipped."});
-
 const findings::Kind kConfigUntested(
     {.id = "config-untested",
      .severity = findings::Severity::risk,
@@ -90,6 +80,16 @@ const findings::Kind kConfigUntested(
          "latter case, the other checks of the config are skipped too.\n\nIf you accept this risk, "
          "the run still stops at the first Pod that fails to start, and any error that a trial Pod "
          "does prove is still refused."});
+
+namespace {
+
+const findings::Kind kConfigUnreadable(
+    {.id = "config-unreadable",
+     .severity = findings::Severity::error,
+     .why = "natsctl cannot predict how the server will behave after a restart.",
+     .explanation = "natsctl reads each config on the server's host, resolving includes and the "
+                    "server's environment variables. If a file is missing or malformed, the server "
+                    "would fail to start too. The remaining checks for this config are skipped."});
 
 const findings::Kind kConfigTestBlocked(
     {.id = "config-test-blocked",
@@ -291,6 +291,7 @@ bool has_sign_of(const config::PendingEdit& edit, const RunningNode& running) {
     return config::was_written_since_load(server, file);
   };
   if (std::ranges::any_of(edit.files, is_newer)) return true;
+  if (running.input.poller == nullptr) return false;
   const auto accounts = running.input.poller->accounts(running.node.name);
   if (!accounts) return false;  // check_config_changes() reports it
   // A server that admits everyone through no_auth_user still reports that it requires credentials.

@@ -116,6 +116,7 @@ ActiveStreams find_active_streams(const cluster::Snapshot& now) {
 }
 
 findings::Findings check_permissions(const Input& input) {
+  if (input.poller == nullptr) return {};  // see check_proposed_permissions()
   const auto streams = find_active_streams(input.now);
   std::map<std::string, Revocation> by_user;
   std::mutex mutex;

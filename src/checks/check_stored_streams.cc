@@ -4,6 +4,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/running_node.h"
 #include "checks/stream_plan.h"
+#include "config/config_editor.h"
 #include "config/store_key.h"
 #include "nats/version.h"
 #include "platform/platform.h"
@@ -114,13 +115,26 @@ findings::Findings check_previous_key(const RunningNode& running) {
                         remedy)};
 }
 
+// Assumes that the current config's key decrypts the store.
+base::Result<config::StoreAccess> compare_store_keys(const config::ServerConfig& next) {
+  using enum config::StoreAccess;
+  const auto options = next.jetstream();
+  const auto current = next.replaced() ? next.replaced()->jetstream().key : options.key;
+  if (current.empty() || current == options.key) return key;
+  if (current == config::kRemovedSecret || options.key == config::kRemovedSecret)
+    return base::Error(base::ErrorCode::not_found, "the key is unknown");
+  return current == options.previous_key ? previous_key : none;
+}
+
 findings::Findings check_store_key(const RunningNode& running) {
   using config::StoreAccess;
   const auto& node = running.node;
   if (running.config.jetstream().key.empty() || !running.pending_edit()) return {};
 
   const auto access =
-      config::find_store_access(running.executor, node, running.sample, running.config);
+      running.input.is_proposal
+          ? compare_store_keys(running.config)
+          : config::find_store_access(running.executor, node, running.sample, running.config);
   // In a Pod without a shell, every file seems to be missing.
   const bool is_unknown =
       !access || (*access == StoreAccess::unencrypted && platform::uses_pod_template(node));

@@ -21,6 +21,24 @@
 
 namespace checks {
 
+namespace {
+
+bool can_run(const Check& check, const Input& input) {
+  switch (check.needs) {
+    case Needs::snapshot:
+      return true;
+    case Needs::servers:
+      return input.poller != nullptr;
+    case Needs::files:
+      return input.poller != nullptr || input.is_proposal;
+    case Needs::live_cluster:
+      return input.poller != nullptr && !input.is_proposal;
+  }
+  return false;
+}
+
+}  // namespace
+
 // NOLINTNEXTLINE(readability-function-size): one row per check
 const std::vector<Check>& check_table() {
   using enum CheckPhase;
@@ -43,7 +61,7 @@ const std::vector<Check>& check_table() {
       {check_repair, servers, {before_repair}},
       {check_replacement, live_cluster, {before_replacement}},
       {check_streams, snapshot, {before_run, before_rollback}},
-      {check_store, live_cluster, {before_run, before_rollback, before_recovery_restart}},
+      {check_store, files, {before_run, before_rollback, before_recovery_restart}},
       {check_shared_stores,
        live_cluster,
        {before_run, before_replacement, before_rollback, before_recovery_restart}},
@@ -82,31 +100,31 @@ const std::vector<Check>& check_table() {
         before_rollback,
         before_recovery_restart}},
       {check_edited_configs,
-       live_cluster,
+       files,
        {before_run, before_node, before_rollback, before_recovery_restart}},
       {check_config_changes,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_permissions,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
-      {check_jetstream_toggle, live_cluster, {before_run, before_reload}},
+      {check_jetstream_toggle, files, {before_run, before_reload}},
       {check_certificates,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_expiry,
        live_cluster,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_route_credentials,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_stored_streams,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_new_files, live_cluster, {before_run, before_reload}},
       {check_restored_files, live_cluster, {before_node}},
       {check_directories, live_cluster, {before_run, before_reload}},
-      {check_resources, live_cluster, {before_run, before_reload, before_recovery_restart}},
+      {check_resources, files, {before_run, before_reload, before_recovery_restart}},
 
       // Hosts
       {check_host_access,
@@ -148,8 +166,7 @@ findings::Findings run_checks(const Input& input) {
     const base::Workers lanes(2, 2, [&](std::size_t lane) {
       for (std::size_t row = 0; row < table.size(); ++row) {
         const auto& check = table[row];
-        const bool can_run = check.needs == Needs::snapshot || input.poller != nullptr;
-        if (can_run && check.phases.contains(input.phase) &&
+        if (can_run(check, input) && check.phases.contains(input.phase) &&
             (check.needs == Needs::servers) == (lane == 0))
           by_row[row] = check.run(input);
       }

@@ -17,6 +17,7 @@ namespace checks {
 enum class Needs {
   snapshot,      // monitoring data and configs, which may come from a recorded snapshot
   servers,       // also queries servers, but uses no executor; runs concurrently with the rest
+  files,         // also reads the servers' next files, and queries the servers if it can
   live_cluster,  // also inspects the hosts
 };
 

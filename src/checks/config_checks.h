@@ -10,6 +10,7 @@ namespace checks {
 
 extern const findings::Kind kCertificateInvalid;
 extern const findings::Kind kConfigRejected;
+extern const findings::Kind kConfigUntested;
 extern const findings::Kind kConfigEdited;
 extern const findings::Kind kConfigMaybeEdited;
 extern const findings::Kind kPermissionRevoked;

@@ -195,6 +195,7 @@ void require_values(const CLI::App& command, const std::vector<const char*>& wor
 std::string make_absolute_if_path(const CLI::App& command,
                                   const CLI::Option* option,
                                   const std::string& value) {
+  if (value == "-") return value;  // standard input
   const auto read = read_local_path(value);
   const auto path = read ? *read : value;
   if (option != nullptr && option->check_name("--playbook"))
@@ -302,11 +303,13 @@ void use_token_variable(plan::Auth& auth) {
 bool is_cluster_missing(const CLI::App& command, const Globals& globals) {
   if (command.get_option_no_throw("CLUSTER") == nullptr) return false;
   constexpr std::array kLocations = {
-      "CLUSTER", "--ssh", "--compose", "--container", "--statefulset"};
+      "CLUSTER", "--ssh", "--compose", "--container", "--statefulset", "--manifests"};
   constexpr std::array kContexts = {"--context", "--system-context"};
   // CLI11 also counts an option whose value comes from the environment.
   return std::ranges::none_of(kLocations,
-                              [&](const auto* name) { return command.count(name) > 0; }) &&
+                              [&](const auto* name) {
+                                return command.get_option_no_throw(name) && command.count(name) > 0;
+                              }) &&
          std::ranges::find_first_of(globals.arguments, kContexts) == globals.arguments.end();
 }
 

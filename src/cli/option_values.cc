@@ -83,7 +83,9 @@ void add_readers_by_type(CLI::App& app) {
                                                              {"SIZE", read_size_text}};
   for (auto* option : app.get_options()) {
     // These have readers of their own.
-    if (option->check_name("--socket") || option->check_name("--notify-file")) continue;
+    if (option->check_name("--socket") || option->check_name("--notify-file") ||
+        option->check_name("--manifests"))
+      continue;
     if (const auto reader = readers.find(option->get_type_name()); reader != readers.end())
       with_reader(option, reader->second);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/rehearse.h"
 
+#include "cli/check.h"
 #include "cli/command.h"
 
 #include <memory>
@@ -30,17 +31,12 @@ Command rehearse_command() {
                        "Rehearse a reload of this config file or directory first; {node} expands "
                        "to each server's name")
             ->type_name("PATH");
+        add_manifests_option(app, options->manifests)->excludes("--config");
         app.add_option("--data",
                        options->data_limit,
                        "Maximum JetStream data to generate, before replication; default: 200M")
             ->type_name("SIZE");
-        app.add_option("--junit", options->junit, "Write the result as JUnit XML to this file")
-            ->type_name("FILE");
-        app.add_option("--summary",
-                       options->summary,
-                       "Write the result as Markdown to this file; default: $GITHUB_STEP_SUMMARY")
-            ->envname("GITHUB_STEP_SUMMARY")
-            ->type_name("FILE");
+        add_ci_report_options(app, options->junit, options->summary);
         app.add_option("--report", options->html, "Write the HTML report to this file")
             ->type_name("FILE");
         app.add_option("--deadline", options->deadline, "Stop after this time, for example 10m")

@@ -160,46 +160,6 @@ std::string format_verdict(const findings::Findings& found,
                      run::command_line(settings.state_dir_option(), arguments));
 }
 
-// Polls at least twice, and waits out leader elections and missed polls, which also occur in a
-// healthy cluster. Does not wait for a server that has never responded, or has disabled
-// JetStream.
-cluster::Snapshot poll_between_elections(const Session& session) {
-  constexpr auto kMaxElectionTime = std::chrono::seconds(10);
-  std::set<std::string> seen;
-  cluster::Snapshot now;
-  const auto poll = [&] {
-    now = session.poller->fetch();
-    for (const auto& [node, sample] : now.nodes) {
-      if (sample.varz) seen.insert(node);
-      if (sample.is_port_closed()) seen.erase(node);
-    }
-  };
-
-  poll();
-  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
-  const auto is_cluster_stable = [&] {
-    poll();
-    const auto was_seen = [&](const plan::Node& node) { return seen.contains(node.name); };
-    const auto is_off = [&](const plan::Node& node) {
-      return cluster::diagnose(now, node.name).health == cluster::Health::jetstream_disabled;
-    };
-    return !std::ranges::all_of(session.plan.nodes, was_seen) ||
-           std::ranges::any_of(session.plan.nodes, is_off) ||
-           checks::preview_gate(
-               {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
-               .empty();
-  };
-
-  const base::ProgressScope progress(base::without_repeats(output::print_error));
-  // However the wait ends, the checks report what the last poll shows.
-  static_cast<void>(
-      base::wait_until({"waiting for a leader to be elected or a busy server to respond",
-                        kMaxElectionTime,
-                        kTimeBetweenSamples},
-                       is_cluster_stable));
-  return cluster::confirm_problems(*session.poller, session.plan, std::move(now));
-}
-
 ReleasePath choose_release_path(const Session& session,
                                 const playbook::Playbook& playbook,
                                 const cluster::Snapshot& now) {
@@ -413,6 +373,43 @@ int ask_question(const Session& session, const Confirmation& confirmation, std::
 }
 
 }  // namespace
+
+cluster::Snapshot poll_between_elections(const Session& session) {
+  constexpr auto kMaxElectionTime = std::chrono::seconds(10);
+  std::set<std::string> seen;
+  cluster::Snapshot now;
+  const auto poll = [&] {
+    now = session.poller->fetch();
+    for (const auto& [node, sample] : now.nodes) {
+      if (sample.varz) seen.insert(node);
+      if (sample.is_port_closed()) seen.erase(node);
+    }
+  };
+
+  poll();
+  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
+  const auto is_cluster_stable = [&] {
+    poll();
+    const auto was_seen = [&](const plan::Node& node) { return seen.contains(node.name); };
+    const auto is_off = [&](const plan::Node& node) {
+      return cluster::diagnose(now, node.name).health == cluster::Health::jetstream_disabled;
+    };
+    return !std::ranges::all_of(session.plan.nodes, was_seen) ||
+           std::ranges::any_of(session.plan.nodes, is_off) ||
+           checks::preview_gate(
+               {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
+               .empty();
+  };
+
+  const base::ProgressScope progress(base::without_repeats(output::print_error));
+  // However the wait ends, the checks report what the last poll shows.
+  static_cast<void>(
+      base::wait_until({"waiting for a leader to be elected or a busy server to respond",
+                        kMaxElectionTime,
+                        kTimeBetweenSamples},
+                       is_cluster_stable));
+  return cluster::confirm_problems(*session.poller, session.plan, std::move(now));
+}
 
 rules::AdvisoryChange Review::advisories() const {
   const auto versions = versions_of(path);

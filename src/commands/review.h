@@ -53,6 +53,11 @@ struct Review {
   rules::AdvisoryChange advisories() const;  // of the last release on the path
 };
 
+// Polls at least twice, and waits out leader elections and missed polls, which also occur in a
+// healthy cluster. Does not wait for a server that has never responded, or has disabled
+// JetStream.
+cluster::Snapshot poll_between_elections(const Session& session);
+
 // Polls the cluster, chooses the upgrade path, downloads its releases, and runs the preflight
 // checks. Modifies only the download cache.
 Review review_cluster(const Session& session,

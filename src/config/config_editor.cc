@@ -232,6 +232,12 @@ std::set<std::string> ConfigEditor::fill_in(const std::string& marker, const Ser
   return missing;
 }
 
+void ConfigEditor::succeed(ServerConfig current,
+                           std::map<std::filesystem::path, std::string> new_files) {
+  config_.replaced_ = std::make_shared<const ServerConfig>(std::move(current));
+  config_.new_files_ = std::move(new_files);
+}
+
 void ConfigEditor::listen_on(Listener listener, const nats::HostPort& address) {
   auto& block = block_at(tree_, block_of(listener));
   erase_keys(block, {"host", "port", "advertise", "client_advertise"});

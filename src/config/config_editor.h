@@ -68,6 +68,9 @@ class ConfigEditor {
   // keys that `other` does not have.
   std::set<std::string> fill_in(const std::string& marker, const ServerConfig& other);
 
+  // Makes this config the successor of `current`; see ServerConfig::replaced() and new_files().
+  void succeed(ServerConfig current, std::map<std::filesystem::path, std::string> new_files);
+
   // ---- Connections
 
   // Sets the listen address, adding the listener if necessary, and clears its advertised address.
@@ -140,7 +143,7 @@ class ConfigEditor {
   void set_store(const std::string& directory, const StorageLimits& defaults);
 
  private:
-  const ServerConfig& config_;
+  ServerConfig& config_;
   nats::ConfigValue& tree_;
   nats::ConfigValue& tree_without_flags_;
 };

@@ -57,24 +57,6 @@ base::Result<plan::fs::path> resolve_outer_links(const plan::fs::path& directory
   return real;
 }
 
-// `path` is like ".accounts.APP.users.password", without list indexes.
-using ScalarVisitor =
-    std::function<void(nats::ConfigValue& value, const std::string& path, bool is_variable)>;
-
-void for_each_scalar(nats::ConfigValue& value,
-                     const ScalarVisitor& visit,
-                     const std::string& path = {},
-                     bool is_variable = false) {
-  for (auto& item : value.items())
-    for_each_scalar(item, visit, path, is_variable);
-  for (auto& field : value.fields()) {
-    // A dot in a key must not imitate a nested block.
-    const auto key = base::replace_all(field.key, ".", "/");
-    for_each_scalar(field.value, visit, path + "." + key, is_variable || field.used_as_variable);
-  }
-  if (!text_at(value, "").empty()) visit(value, path, is_variable);
-}
-
 using LocatedTexts =
     std::set<std::pair<std::string, std::string>>;  // a location, and the text there
 
@@ -100,10 +82,8 @@ base::Result<void> keep_secrets_in_place(nats::ConfigValue& next,
   std::string misplaced;
   for_each_scalar(next, [&](nats::ConfigValue& value, const std::string& path, bool is_variable) {
     const auto text = text_at(value, "");
-    const auto is_credential = [&](std::string_view end) { return path.ends_with(end); };
     if (!secrets.contains(text) || present.contains({path, text}) ||
-        literals.contains({value.place().text(), text}) ||
-        std::ranges::any_of(kCredentialPaths, is_credential))
+        literals.contains({value.place().text(), text}) || is_credential_path(path))
       return;
     // The definition of a variable has already been expanded.
     if (!is_variable && misplaced.empty()) misplaced = value.place().text() + ": " + path.substr(1);
@@ -161,6 +141,24 @@ base::Result<CurrentConfig> read_current_config(const plan::Node& node,
 }
 
 }  // namespace
+
+void for_each_scalar(nats::ConfigValue& value,
+                     const ScalarVisitor& visit,
+                     const std::string& path,
+                     bool is_variable) {
+  for (auto& item : value.items())
+    for_each_scalar(item, visit, path, is_variable);
+  for (auto& field : value.fields()) {
+    // A dot in a key must not imitate a nested block.
+    const auto key = base::replace_all(field.key, ".", "/");
+    for_each_scalar(field.value, visit, path + "." + key, is_variable || field.used_as_variable);
+  }
+  if (!text_at(value, "").empty()) visit(value, path, is_variable);
+}
+
+bool is_credential_path(const std::string& path) {
+  return std::ranges::any_of(kCredentialPaths, [&](auto end) { return path.ends_with(end); });
+}
 
 base::Result<void> check_proposed_files(const plan::Node& node, const std::string& path) {
   if (is_draft(path))

@@ -1,1 +1,1 @@
-module(controller DEPENDS base nats findings rules plan playbook net platform cluster config actions run output web commands)
+module(controller DEPENDS base nats findings rules plan playbook net platform cluster config manifests actions run output web commands)

@@ -2,13 +2,11 @@
 #include "controller/admission.h"
 
 #include "base/base64.h"
-#include "base/first_few.h"
-#include "base/shell.h"
-#include "base/text.h"
 #include "base/workers.h"
 #include "controller/decision.h"
 #include "controller/eviction_loss.h"
 #include "controller/pod_monitoring.h"
+#include "manifests/workload_checks.h"
 #include "playbook/maintenance.h"
 
 #include <algorithm>
@@ -121,18 +119,8 @@ Json review_scale_down(const Json& request, const Workload& workload, const Admi
 
   if (!warnings.empty()) response.set("warnings", warnings);
   if (holders.empty()) return response;
-  return denied(
-      kForbidden,
-      fmt::format("The streams on {} would be lost. Move them first with this command, which tells "
-                  "you when to scale down: {}",
-                  base::first_few(holders, 3),
-                  base::printed_command({"natsctl",
-                                         "replace",
-                                         base::join(leaving, ","),
-                                         "--statefulset",
-                                         workload.set.name,
-                                         "--namespace",
-                                         request["namespace"].text()})));
+  const auto refusal = manifests::refuse_scale_down(workload.set, holders, leaving);
+  return denied(kForbidden, refusal.what + " " + refusal.remedy);
 }
 
 // Kubernetes adds `rollingUpdate` as a default, but does not remove it when a server-side apply sets

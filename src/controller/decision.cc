@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "commands/acceptance.h"
 #include "controller/lockout.h"
+#include "manifests/workload_checks.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
 
@@ -19,19 +20,6 @@ namespace controller {
 namespace {
 
 using enum platform::ControllerState;
-
-const findings::Kind kVariablesChanged(
-    {.id = "variables-changed",
-     .severity = findings::Severity::risk,
-     .why =
-         "The servers get the new values only with a restart, and natsctl cannot test all of them.",
-     .explanation = "A ConfigMap or Secret has changed the value of an environment variable of the "
-                    "servers. Such "
-                    "variables usually hold passwords or encryption keys. Only the controller "
-                    "reports this risk, "
-                    "because it remembers the values with which each server has started.\n\nIf you "
-                    "accept it, the "
-                    "controller runs the preflight checks and restarts the servers."});
 
 // Returns a decision if an unready Pod blocks the next run. A broken Pod that the run would replace
 // does not (commands/operations/recovery_restart.h).
@@ -108,7 +96,7 @@ std::optional<Decision> find_hold(const Workload& workload, const Job& job) {
   const auto rotated =
       changed_objects(history.baseline->inputs.variables, workload.inputs.variables);
   if (rotated.empty() || workload.outdated_pods().empty() ||
-      findings::Acceptances{job.accept}.mentions(kVariablesChanged.id))
+      findings::Acceptances{job.accept}.mentions(manifests::kVariablesChanged.id))
     return std::nullopt;
   return Decision{
       refused,
@@ -116,7 +104,7 @@ std::optional<Decision> find_hold(const Workload& workload, const Job& job) {
           "Revert the change to {} or, to restart the servers with it, {}. It changes their "
           "environment variables, which any Pod that restarts will get.",
           base::first_few(rotated, 3),
-          how_to_accept({kVariablesChanged.id}))};
+          how_to_accept({manifests::kVariablesChanged.id}))};
 }
 
 Decision decide_rollout(const Workload& workload, Job job) {

@@ -13,6 +13,14 @@ constexpr std::string_view kFlagsWithoutValue =
     "D V DV VV DVV T t debug trace logtime logtime_utc s syslog no_advertise tls tlsverify js "
     "jetstream";
 
+constexpr std::string_view kFlagsWithValue =
+    "p port n name server_name a addr net client_advertise user pass auth m http_port ms "
+    "https_port c "
+    "config test_reload sl signal P pid ports_file_dir l log log_size_limit r remote_syslog "
+    "profile "
+    "routes cluster cluster_listen cluster_advertise connect_retries cluster_name tlscert tlskey "
+    "tlscacert max_traced_msg_len sd store_dir";
+
 }  // namespace
 
 std::vector<Argument> parse_arguments(const std::vector<std::string>& args) {
@@ -41,6 +49,11 @@ std::string find_flag_value(const std::vector<std::string>& args,
     if (std::ranges::contains(names, argument.name)) value = argument.value;
   }
   return value;
+}
+
+bool is_server_flag(const std::string& name) {
+  return std::ranges::contains(base::split(kFlagsWithoutValue, ' '), name) ||
+         std::ranges::contains(base::split(kFlagsWithValue, ' '), name);
 }
 
 }  // namespace nats

@@ -23,4 +23,7 @@ std::vector<Argument> parse_arguments(const std::vector<std::string>& args);
 std::string find_flag_value(const std::vector<std::string>& args,
                             const std::vector<std::string>& names);
 
+// Returns whether any nats-server up to 2.15 has a flag of this name, which has no dashes.
+bool is_server_flag(const std::string& name);
+
 }  // namespace nats

@@ -62,11 +62,11 @@ TestCase traffic_case(const run::Summary& summary,
           .output = traffic};
 }
 
-TestCase finding_case(const findings::Finding& finding, const run::Summary& summary) {
+TestCase finding_case(const findings::Finding& finding, const findings::Acceptances& accepted) {
   return {.name = entry_for(finding),
-          .outcome = blocks(finding, summary.accepted) ? TestCase::Outcome::failed
-                     : is_skipped(finding)             ? TestCase::Outcome::skipped
-                                                       : TestCase::Outcome::passed,
+          .outcome = blocks(finding, accepted) ? TestCase::Outcome::failed
+                     : is_skipped(finding)     ? TestCase::Outcome::skipped
+                                               : TestCase::Outcome::passed,
           .message = finding.what,
           .output = to_line(finding)};
 }
@@ -98,6 +98,32 @@ std::string suite_output(const run::RunState& state, const run::Summary& summary
     if (one.topic != run::Topic::result) text += fmt::format("\n{}: {}", one.label(), one.text);
   }
   return fmt::format("    <system-out>{}</system-out>\n", escaped(text));
+}
+
+struct SuiteRun {
+  base::WallTime started;
+  base::nanoseconds took = {};
+  std::string output = {};  // an XML element
+};
+
+std::string document(const std::string& suite,
+                     const std::vector<TestCase>& tests,
+                     const SuiteRun& whole) {
+  const auto counts =
+      fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
+                  tests.size(),
+                  std::ranges::count(tests, TestCase::Outcome::failed, &TestCase::outcome),
+                  std::ranges::count(tests, TestCase::Outcome::skipped, &TestCase::outcome),
+                  base::to_seconds(whole.took));
+  std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+  text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
+                      counts,
+                      escaped(suite),
+                      counts,
+                      base::format_time(whole.started).substr(0, 19));
+  for (const auto& test : tests)
+    text += case_element(test, suite);
+  return text + whole.output + "  </testsuite>\n</testsuites>\n";
 }
 
 }  // namespace
@@ -141,26 +167,22 @@ std::string junit_report(const std::vector<run::Event>& events,
     tests.push_back(traffic_case(summary, traffic, result));
   for (const auto* list : {&summary.findings, &more}) {
     for (const auto& finding : *list)
-      tests.push_back(finding_case(finding, summary));
+      tests.push_back(finding_case(finding, summary.accepted));
   }
 
-  const auto counts =
-      fmt::format(R"(tests="{}" failures="{}" errors="0" skipped="{}" time="{:.3f}")",
-                  tests.size(),
-                  std::ranges::count(tests, TestCase::Outcome::failed, &TestCase::outcome),
-                  std::ranges::count(tests, TestCase::Outcome::skipped, &TestCase::outcome),
-                  base::to_seconds(result.took));
-  const auto started = events.empty() ? base::wall_now() : run::start_of(result.state);
-  std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-  text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
-                      counts,
-                      escaped(suite),
-                      counts,
-                      base::format_time(started).substr(0, 19));
-  for (const auto& test : tests)
-    text += case_element(test, suite);
-  if (!events.empty()) text += suite_output(result.state, summary);
-  return text + "  </testsuite>\n</testsuites>\n";
+  if (events.empty()) return document(suite, tests, {.started = base::wall_now()});
+  return document(suite,
+                  tests,
+                  {run::start_of(result.state), result.took, suite_output(result.state, summary)});
+}
+
+std::string junit_of_findings(const std::string& suite,
+                              const findings::Findings& found,
+                              const findings::Acceptances& accepted) {
+  std::vector<TestCase> tests;
+  for (const auto& finding : found)
+    tests.push_back(finding_case(finding, accepted));
+  return document(suite, tests, {.started = base::wall_now()});
 }
 
 }  // namespace output

@@ -30,6 +30,14 @@ std::string markdown_summary(const std::vector<run::Event>& events,
                              int exit_code,
                              const findings::Findings& more);
 
+// The same two for a check, which has findings but no run. Those that `accepted` leaves open fail.
+std::string junit_of_findings(const std::string& suite,
+                              const findings::Findings& found,
+                              const findings::Acceptances& accepted);
+std::string markdown_of_findings(const std::string& title,
+                                 const findings::Findings& found,
+                                 const findings::Acceptances& accepted);
+
 // Escapes & < > " ' for HTML and XML and removes control characters.
 std::string escaped(const std::string& text);
 

@@ -8,6 +8,7 @@
 #include "cluster/io/take_sample.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
+#include "manifests/server_setup.h"
 #include "nats/config_parser.h"
 #include "nats/version.h"
 #include "plan/executor_location.h"
@@ -32,8 +33,9 @@ using base::Json;
 using base::Result;
 using cluster::MonitoringEndpoint;
 
-// Files of this version exist with and without `clients`. Any further change needs a new version.
-constexpr const char* kFormat = "natsctl/v1";
+// Any change needs a new version. Files of v1 exist with and without `clients`; v2 adds `kubernetes`.
+constexpr const char* kFormat = "natsctl/v2";
+constexpr auto kReadableFormats = std::to_array<std::string_view>({"natsctl/v1", kFormat});
 constexpr const char* kKind = "ClusterSnapshot";
 
 struct Endpoint {
@@ -364,6 +366,24 @@ const NodeSnapshot* ClusterSnapshot::find(const std::string& node) const {
   return at == nodes.end() ? nullptr : &*at;
 }
 
+platform::GetSource source_reader(const plan::Plan& plan) {
+  const auto kubectl = std::make_shared<platform::Kubectl>(plan.nodes.front().executor);
+  return [kubectl](const platform::ConfigSource& source) {
+    return kubectl->get(source.kind, source.name, platform::Age::recent);
+  };
+}
+
+Result<manifests::Workload> fetch_workload(const plan::Plan& plan) {
+  const auto& node = plan.nodes.front();
+  const auto set = TRY(platform::Kubectl(node.executor)
+                           .get("statefulset", platform::stateful_set_of(node.executor.pod)));
+  auto workload = TRY(manifests::read_workload(set, node.executor.container, source_reader(plan)));
+  auto setup = manifests::read_server_setup(workload, node, nullptr);
+  workload.outlines = std::move(setup.outlines);
+  workload.password_origins = std::move(setup.password_origins);
+  return workload;
+}
+
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                      const cluster::Poller& poller,
                                      const cluster::Snapshot& now,
@@ -379,6 +399,7 @@ Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
   snapshot.streams = TRY(read_streams(poller, now));
   snapshot.active_streams = checks::find_active_streams(now);
   TRY(record_clients(snapshot, plan, poller, now));
+  if (platform::uses_pod_template(plan)) snapshot.workload = TRY(fetch_workload(plan));
   snapshot.plan = topology_of(plan);
   snapshot.plan->release.version = snapshot.nodes.front().version();
   return snapshot;
@@ -408,7 +429,8 @@ std::string to_text(const ClusterSnapshot& snapshot) {
                        {"nodes", std::move(nodes)},
                        {"streams", std::move(streams)},
                        {"active_streams", std::move(active)},
-                       {"clients", std::move(clients)}})
+                       {"clients", std::move(clients)},
+                       {"kubernetes", snapshot.workload ? to_record(*snapshot.workload) : Json()}})
              .dump_pretty() +
          "\n";
 }
@@ -424,7 +446,7 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
 
   ClusterSnapshot snapshot{.natsctl = (*json)["natsctl"].text()};
   const auto writer = nats::Version::parse(snapshot.natsctl);
-  if ((*json)["apiVersion"].text() != kFormat ||
+  if (!std::ranges::contains(kReadableFormats, (*json)["apiVersion"].text()) ||
       (writer && *nats::Version::parse(base::kNatsctlVersion) < *writer)) {
     return Error(ErrorCode::invalid,
                  fmt::format("{}: written by natsctl {}, which is newer than this version ({}); "
@@ -449,6 +471,8 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   snapshot.are_clients_known = json->find("clients") != nullptr;
   for (const auto& [name, clients] : (*json)["clients"].fields())
     snapshot.clients[name] = clients_from_json(clients);
+  if (const auto& record = (*json)["kubernetes"]; record.is_object())
+    snapshot.workload = manifests::workload_from_record(record);
   if ((*json)["plan"].items().empty()) return snapshot;
   auto plan = plan_from_json((*json)["plan"]);
   if (!plan) return std::move(plan).error().in(file.string());

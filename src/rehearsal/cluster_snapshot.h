@@ -7,6 +7,7 @@
 #include "cluster/sample.h"
 #include "config/read_config.h"
 #include "config/server_config.h"
+#include "manifests/workload.h"
 #include "platform/executor.h"
 #include "rehearsal/jetstream_contents.h"
 
@@ -50,9 +51,14 @@ struct ClusterSnapshot {
   // What discovery would find, for a short plan: the nodes, the place of the temporary node, the
   // drain settings and the running version. Never has commands, credentials or binaries.
   std::optional<plan::Plan> plan = {};
+  std::optional<manifests::Workload> workload = {};  // on Kubernetes; absent in format 1
 
   const NodeSnapshot* find(const std::string& node) const;
 };
+
+// These read the StatefulSet of a plan whose members are Pods, and its ConfigMaps and Secrets.
+base::Result<manifests::Workload> fetch_workload(const plan::Plan& plan);
+platform::GetSource source_reader(const plan::Plan& plan);
 
 // Takes a snapshot of the running cluster without modifying it. The result includes any secrets in
 // the server configs; to_text() removes them.

@@ -22,8 +22,6 @@ namespace {
 namespace fs = std::filesystem;
 using base::Result;
 
-constexpr const char* kConfigFile = "nats.conf";
-
 Result<void> write_placeholder_pem(const fs::path& directory) {
   const auto authority = TRY(net::CertificateAuthority::create());
   const auto issued = TRY(authority.issue("", "placeholder"));
@@ -51,27 +49,17 @@ Positions find_positions(const std::string& text, const config::ServerConfig& or
   const auto no_variable = [](const std::string&) { return std::optional<std::string>(); };
   const auto no_file = [](const fs::path&) -> Result<std::string> { return std::string(); };
   Positions positions;
-  if (const auto generated = nats::parse_config(text, kConfigFile, no_variable, no_file))
+  if (const auto generated = nats::parse_config(text, kTestedFile, no_variable, no_file))
     add_positions(positions, *generated, original.tree());
   return positions;
 }
 
 // Returns the errors that the binary reports. Positions in the generated file are translated, or else
 // removed.
-Result<std::vector<std::string>> find_errors(const fs::path& binary,
-                                             const fs::path& directory,
-                                             Positions positions) {
-  const auto result = TRY(base::run_command({{"sh",
-                                              "-c",
-                                              R"(cd "$0" && exec env -i "$@")",
-                                              directory,
-                                              fs::absolute(binary),
-                                              "-t",
-                                              "-c",
-                                              kConfigFile}}));
+std::vector<std::string> find_errors(const base::CommandResult& result, Positions positions) {
   std::vector<std::string> errors;
   for (const auto& line : base::split(config::rejection_in(result), '\n')) {
-    const auto file = line.find(kConfigFile + std::string(":"));
+    const auto file = line.find(kTestedFile + std::string(":"));
     const auto end = file == std::string::npos ? file : line.find(": ", file);
     if (end == std::string::npos && !line.empty()) errors.push_back(line);
     if (end == std::string::npos) continue;
@@ -83,38 +71,62 @@ Result<std::vector<std::string>> find_errors(const fs::path& binary,
 
 }  // namespace
 
+Result<ConfigTester> make_local_tester(const fs::path& binary) {
+  const std::shared_ptr<SandboxDirectory> directory = TRY(SandboxDirectory::create());
+  TRY(write_placeholder_pem(directory->path()));
+  return ConfigTester([=](const std::string& text) -> Result<base::CommandResult> {
+    TRY(base::write_file(directory->path() / kTestedFile, text));
+    return base::run_command({{"sh",
+                               "-c",
+                               R"(cd "$0" && exec env -i "$@")",
+                               directory->path(),
+                               fs::absolute(binary),
+                               "-t",
+                               "-c",
+                               kTestedFile}});
+  });
+}
+
+Result<findings::Findings> find_rejection(const std::string& node,
+                                          const config::ServerConfig& config,
+                                          const std::string& version,
+                                          const ConfigTester& tester,
+                                          bool has_positions) {
+  auto tested = config;
+  config::ConfigEditor(tested).use_placeholders();
+  const auto text = tested.text();
+  auto errors =
+      find_errors(TRY(tester(text)), has_positions ? find_positions(text, config) : Positions());
+  // The server may have tried to read a placeholder, whose key is reported as untested.
+  std::erase_if(errors,
+                [](const std::string& error) { return error.contains("open placeholder"); });
+  if (errors.empty()) return findings::Findings();
+  return findings::Findings{checks::kConfigRejected.at(
+      node,
+      fmt::format("{} rejects the config: {}.", version, base::join(errors, "; ")),
+      "Correct the config.")};
+}
+
 Result<ConfigValidation> validate_configs(const ClusterSnapshot& cluster,
                                           const Releases& releases) {
-  const auto directory = TRY(SandboxDirectory::create());
-  TRY(write_placeholder_pem(directory->path()));
-
   ConfigValidation result;
   std::set<std::string> replaced;
   for (const auto& node : cluster.nodes) {
     const auto running = releases.before.find(node.name);
     if (running == releases.before.end()) continue;  // not in the plan
     auto config = node.next_config.value_or(node.config);
-    replaced.merge(config::ConfigEditor(config).use_placeholders());
-    TRY(base::write_file(directory->path() / kConfigFile, config.text()));
-
-    // A snapshot has no positions of the current config.
-    const auto positions =
-        node.next_config ? find_positions(config.text(), *node.next_config) : Positions();
     auto tested = releases.path;
     if (node.next_config && running->second.version != tested.front().version)
       tested.insert(tested.begin(), running->second);
     for (const auto& release : tested) {
-      auto errors = TRY(find_errors(release.binary, directory->path(), positions));
-      // The server may have tried to read a placeholder, whose key is reported as untested.
-      std::erase_if(errors,
-                    [](const std::string& error) { return error.contains("open placeholder-"); });
-      if (errors.empty()) continue;
-      result.rejections.push_back(checks::kConfigRejected.at(
-          node.name,
-          fmt::format("{} rejects the config: {}.", release.version, base::join(errors, "; ")),
-          "Correct the config."));
-      break;
+      // A snapshot has no positions of the current config.
+      const auto tester = TRY(make_local_tester(release.binary));
+      const auto rejection = TRY(
+          find_rejection(node.name, config, release.version, tester, node.next_config.has_value()));
+      findings::append(result.rejections, rejection);
+      if (!rejection.empty()) break;
     }
+    replaced.merge(config::ConfigEditor(config).use_placeholders());
   }
   if (!replaced.empty())
     result.untested = {"the real values of " +

@@ -9,6 +9,7 @@
 #include "cluster/snapshot_summary.h"
 #include "commands/execute_run.h"
 #include "commands/monitoring_proxy.h"
+#include "config/config_editor.h"
 #include "config/proposed_config.h"
 #include "findings/not_checked.h"
 #include "output/console.h"
@@ -18,6 +19,7 @@
 #include "playbook/reload.h"
 #include "playbook/render.h"
 #include "rehearsal/config_validation.h"
+#include "rehearsal/manifest_review.h"
 #include "rehearsal/snapshot_checks.h"
 #include "rules/catalog.h"
 #include "run/exit_code.h"
@@ -79,6 +81,8 @@ struct Model {
   const Releases& releases;
   // Those of the real cluster, so that the sandbox scales the same streams.
   const plan::ShortOutages& short_outages;
+  bool restarts = false;         // even if the version stays
+  bool without_secrets = false;  // see SandboxSource
 };
 
 // The result of a rehearsal.
@@ -293,7 +297,7 @@ Verdict change_sandbox(commands::Session& session,
   if (!sandbox.next_configs.empty()) {
     auto reloaded = run_reload(session, sandbox, omissions, run_options);
     if (reloaded.run.reason != run::Reason::succeeded ||
-        !changes_version(model.plan, model.cluster))
+        (!changes_version(model.plan, model.cluster) && !model.restarts))
       return reloaded;
     run_options.deadline = reloaded.run.deadline;
   }
@@ -320,7 +324,7 @@ base::Result<Verdict> rehearse_in_sandbox(const commands::Settings& settings,
   const auto started = start_sandbox({.plan = model.plan,
                                       .cluster = model.cluster,
                                       .releases = model.releases,
-                                      .without_secrets = !options.snapshot.empty()},
+                                      .without_secrets = model.without_secrets},
                                      {.data_limit = options.data_limit,
                                       .stop = settings.graceful(),
                                       .report_progress = print_progress});
@@ -364,6 +368,12 @@ struct Input {
   int failed = run::kSuccess;
   bool has_target = true;  // see commands::LoadedPlan
   std::string from = {};   // the running versions other than the target
+
+  // Set only for manifests.
+  findings::Findings reviewed = {};  // their effect, and the findings that do not block them
+  manifests::Secrets secrets = {};
+  bool restarts = false;
+  bool is_reported = false;  // there is nothing to rehearse
 
   // "2.11.17 → 2.12.15 → 2.14.5"
   std::string describe_path() const {
@@ -500,20 +510,90 @@ Input read_recorded_cluster(const commands::Settings& settings, const Options& o
   return input;
 }
 
+// Gives the cluster the configs of the manifests, and returns whether the sandbox needs to load any.
+bool add_next_configs(Input& input, const manifests::Review& review) {
+  using State = manifests::ServerSetup::State;
+  if (!review.changes_config) return false;
+  if (std::ranges::any_of(review.servers,
+                          [](const auto& one) { return one.second.state > State::guessed; })) {
+    input.reviewed.push_back(
+        findings::kPartNotRehearsed.at({}, "natsctl cannot read all of the new config."));
+    return false;
+  }
+  for (auto& node : input.cluster.nodes) {
+    const auto setup = review.servers.find(node.name);
+    if (setup == review.servers.end()) continue;
+    // The sandbox has its own users, and both of its configs need the same passwords.
+    config::ConfigEditor(node.config).remove_secrets();
+    config::ConfigEditor(node.next_config.emplace(setup->second.config)).remove_secrets();
+  }
+  return true;
+}
+
+// Checks the manifests as `natsctl check` does, and prepares a rehearsal of their effect.
+Input read_manifests(const commands::Settings& settings, const ManifestOptions& options) {
+  auto reviewed = review_manifests(settings, options);
+  if (reviewed.failed != run::kSuccess) return {.failed = reviewed.failed};
+  print_effect(settings, reviewed);
+  const auto& review = reviewed.review;
+  const bool is_blocked = !findings::blocking(review.findings, review.plan.policy.accept).empty();
+  if (is_blocked || review.effect == manifests::Effect::nothing)
+    return {.failed = report_review(settings, options, reviewed), .is_reported = true};
+
+  Input input{.plan = review.plan,
+              .from = reviewed.from,
+              .reviewed = describe_effect(reviewed),
+              .secrets = review.secrets,
+              .restarts = review.effect >= manifests::Effect::restart};
+  for (auto finding : review.findings) {
+    finding.severity = findings::Severity::note;  // a risk is accepted
+    input.reviewed.push_back(std::move(finding));
+  }
+  if (auto* session = reviewed.session.get()) {
+    auto cluster =
+        read_cluster(session->plan, *session->poller, session->poller->fetch(), session->executors);
+    if (!cluster) return {.failed = output::fail(cluster.error(), run::kRefused)};
+    reviewed.snapshot = *std::move(cluster);
+  }
+  input.cluster = *std::move(reviewed.snapshot);
+  if (!add_next_configs(input, review) && !input.restarts) {
+    input.failed = report_review(settings, options, reviewed);
+    input.is_reported = true;
+    return input;
+  }
+
+  // The sandbox has binaries instead of images. It goes to the next version at once, as a rollout does.
+  input.plan.release.image.clear();
+  input.path = {input.plan.release};
+  input.plan.policy.playbook =
+      review.effect == manifests::Effect::upgrade ? playbook::kUpgrade : playbook::kRestart;
+  auto playbook = commands::load_playbook(input.plan);
+  if (!playbook) return {.failed = run::kInternalError};
+  input.playbook = *std::move(playbook);
+  input.short_outages = find_short_outages(input.plan, input.cluster, input.playbook);
+  input.session = std::move(reviewed.session);
+  return input;
+}
+
 int prepare_and_rehearse(const commands::Settings& settings, const Options& options) {
   // In `natsctl rehearse | tee`, Ctrl-C also stops tee. Ignore SIGPIPE to still remove the sandbox.
   std::signal(SIGPIPE, SIG_IGN);
   if (!options.deadline.empty() && !commands::duration_option("--deadline", options.deadline))
     return run::kUsageError;
 
-  auto input = options.snapshot.empty() ? read_running_cluster(settings, options)
-                                        : read_recorded_cluster(settings, options);
-  if (input.failed != run::kSuccess) return input.failed;
+  ManifestOptions rendered{
+      options.source, options.manifests, options.snapshot, options.junit, options.summary};
+  const bool has_manifests = rendered.adopt_argument();
+  auto input = has_manifests              ? read_manifests(settings, rendered)
+               : options.snapshot.empty() ? read_running_cluster(settings, options)
+                                          : read_recorded_cluster(settings, options);
+  if (input.failed != run::kSuccess || input.is_reported) return input.failed;
 
   // A plan without a version falls back to a restart, which must not pass for an upgrade.
   const bool needs_target =
       !input.has_target || input.playbook.release != playbook::ReleaseChange::none;
-  if (options.config.empty() && needs_target && !changes_version(input.plan, input.cluster)) {
+  if (!has_manifests && options.config.empty() && needs_target &&
+      !changes_version(input.plan, input.cluster)) {
     return report_skipped(settings, options, input.plan);
   }
 
@@ -536,13 +616,17 @@ int prepare_and_rehearse(const commands::Settings& settings, const Options& opti
                     .playbook = input.playbook,
                     .cluster = input.cluster,
                     .releases = *releases,
-                    .short_outages = input.short_outages};
+                    .short_outages = input.short_outages,
+                    .restarts = input.restarts,
+                    .without_secrets = has_manifests || !options.snapshot.empty()};
   auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
   if (!verdict) return report_start_failure(options, input.plan, verdict.error());
+  manifests::hide_secrets(verdict->findings, input.secrets);
   if (verdict->is_refused()) return report_findings(settings, options, input, verdict->findings);
 
   if (settings.output == output::Output::text) print_verdict(*verdict);
   verdict->path = input.describe_path();
+  verdict->findings.insert_range(verdict->findings.begin(), input.reviewed);
   return write_reports(options, input.plan.cluster, *verdict);
 }
 

@@ -25,6 +25,7 @@ struct Options {
   std::string from_binary;  // binary of the currently running version
   std::string snapshot;     // snapshot file to use instead of the live cluster
   std::string config;       // changed configs, as for `natsctl reload --config`
+  std::string manifests;    // rendered Kubernetes manifests, which replace `config` and the target
   std::uint64_t data_limit = kDefaultDataLimit;
   std::string deadline;  // a duration
 

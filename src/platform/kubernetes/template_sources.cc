@@ -55,12 +55,12 @@ std::vector<ConfigSource> variable_sources(const Json& container) {
 }
 
 // Skips a source that is missing or forbidden, because the config may not need its variables.
-std::map<std::string, std::string> read_env_from(Kubectl& kubectl, const Json& container) {
+std::map<std::string, std::string> read_env_from(const GetSource& get, const Json& container) {
   std::map<std::string, std::string> variables;
   for (const auto& from : container["envFrom"].items()) {
     const bool is_secret = from.find("secretRef") != nullptr;
     const auto name = from[is_secret ? "secretRef" : "configMapRef"]["name"].text();
-    const auto source = kubectl.get(is_secret ? "secret" : "configmap", name, Age::recent);
+    const auto source = get({is_secret ? "secret" : "configmap", name});
     if (!source) continue;
     for (const auto& [key, value] : (*source)["data"].fields()) {
       if (const auto text = is_secret ? base::from_base64(value.text()) : value.text())
@@ -68,34 +68,6 @@ std::map<std::string, std::string> read_env_from(Kubectl& kubectl, const Json& c
     }
   }
   return variables;
-}
-
-struct FileKey {
-  ConfigSource source;
-  std::string key;
-};
-
-// Returns where a file of the server's container may be stored.
-std::vector<FileKey> keys_of_file(const StatefulSet& set,
-                                  const plan::ExecutorSpec& spec,
-                                  const plan::fs::path& path) {
-  const auto file = path.lexically_normal();  // an include is relative to the config
-  const auto& pods = set.object["spec"]["template"]["spec"];
-  const auto* mount_point = find_mount(container_in(pods, spec.container), file);
-  if (mount_point == nullptr) return {};
-  const plan::fs::path at = (*mount_point)["mountPath"].text();
-  plan::fs::path inside = (*mount_point)["subPath"].text();
-  if (file != at) inside /= file.lexically_relative(at);
-
-  std::vector<FileKey> keys;
-  for (const auto& volume : pods["volumes"].items()) {
-    if (volume["name"].text() != (*mount_point)["name"].text()) continue;
-    for (const auto& source : sources_of(volume)) {
-      const auto key = key_of(source, inside.string());
-      if (!key.empty()) keys.push_back({{source.kind, source.name()}, key});
-    }
-  }
-  return keys;
 }
 
 struct SourceUse {
@@ -141,6 +113,43 @@ std::string path_of(const SourceUse& use, const std::string& key) {
 }
 
 }  // namespace
+
+std::vector<FileKey> keys_of_file(const StatefulSet& set,
+                                  const plan::ExecutorSpec& spec,
+                                  const plan::fs::path& path) {
+  const auto file = path.lexically_normal();  // an include is relative to the config
+  const auto& pods = set.object["spec"]["template"]["spec"];
+  const auto* mount_point = find_mount(container_in(pods, spec.container), file);
+  if (mount_point == nullptr) return {};
+  const plan::fs::path at = (*mount_point)["mountPath"].text();
+  plan::fs::path inside = (*mount_point)["subPath"].text();
+  if (file != at) inside /= file.lexically_relative(at);
+
+  std::vector<FileKey> keys;
+  for (const auto& volume : pods["volumes"].items()) {
+    if (volume["name"].text() != (*mount_point)["name"].text()) continue;
+    for (const auto& source : sources_of(volume)) {
+      const auto key = key_of(source, inside.string());
+      if (!key.empty()) keys.push_back({{source.kind, source.name()}, key});
+    }
+  }
+  return keys;
+}
+
+std::vector<SourceReference> find_source_references(const Json& spec) {
+  std::vector<SourceReference> references;
+  for (const auto& [source, mount] : uses_of_sources(spec)) {
+    SourceReference reference{.source = {source.kind, source.name()},
+                              .keys = {},
+                              .is_optional = source.spec["optional"].boolean(),
+                              .is_mounted = !mount.is_null()};
+    if (const auto* key = source.spec.find("key")) reference.keys.push_back(key->text());
+    for (const auto& item : source.spec["items"].items())
+      reference.keys.push_back(item["key"].text());
+    references.push_back(std::move(reference));
+  }
+  return references;
+}
 
 std::vector<ConfigSource> config_sources(const StatefulSet& set,
                                          const plan::ExecutorSpec& spec,
@@ -273,11 +282,20 @@ Result<ServerContext> read_pod_context(Kubectl& kubectl, const base::Json& pod) 
 Result<ServerContext> read_template_context(Kubectl& kubectl,
                                             const StatefulSet& set,
                                             const plan::ExecutorSpec& spec) {
+  const auto get = [&](const ConfigSource& source) {
+    return kubectl.get(source.kind, source.name, Age::recent);
+  };
+  return read_template_context(get, set, spec);
+}
+
+Result<ServerContext> read_template_context(const GetSource& get,
+                                            const StatefulSet& set,
+                                            const plan::ExecutorSpec& spec) {
   const auto& container = container_in(set.object["spec"]["template"]["spec"], spec.container);
   ServerContext context;
   context.directory = container["workingDir"].text();
   auto& result = context.environment;
-  result = read_env_from(kubectl, container);
+  result = read_env_from(get, container);
 
   for (const auto& variable : container["env"].items()) {
     const auto& from = variable["valueFrom"];
@@ -290,8 +308,7 @@ Result<ServerContext> read_template_context(Kubectl& kubectl,
       const auto* key = from.find(kind);
       if (key == nullptr) continue;
       const bool secret = kind == std::string_view("secretKeyRef");
-      const auto object =
-          TRY(kubectl.get(secret ? "secret" : "configmap", (*key)["name"].text(), Age::recent));
+      const auto object = TRY(get({secret ? "secret" : "configmap", (*key)["name"].text()}));
       const auto text = object["data"][(*key)["key"].text()].text();
       result[name] = secret ? TRY(base::from_base64(text)) : text;
     }

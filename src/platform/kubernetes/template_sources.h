@@ -5,6 +5,7 @@
 #include "platform/kubernetes/pod.h"
 #include "platform/server_context.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,26 @@ struct ConfigSource {
   std::string kind;  // "configmap" or "secret"
   std::string name;
 };
+
+struct FileKey {
+  ConfigSource source;
+  std::string key;
+};
+
+// Returns where a file of the server's container may be stored. No I/O.
+std::vector<FileKey> keys_of_file(const StatefulSet& set,
+                                  const plan::ExecutorSpec& spec,
+                                  const plan::fs::path& path);
+
+// A use of a ConfigMap or Secret by the server's container.
+struct SourceReference {
+  ConfigSource source;
+  std::vector<std::string> keys;  // empty if it uses all of them
+  bool is_optional = false;       // the Pod starts without it
+  bool is_mounted = false;        // if false, it supplies variables
+};
+
+std::vector<SourceReference> find_source_references(const base::Json& spec);  // no I/O
 
 // Returns the ConfigMaps and Secrets that hold the server's config file and environment variables.
 // No I/O.
@@ -76,6 +97,12 @@ base::Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
 // Returns the server's arguments, environment and working directory as defined in the StatefulSet's
 // Pod template.
 base::Result<ServerContext> read_template_context(Kubectl& kubectl,
+                                                  const StatefulSet& set,
+                                                  const plan::ExecutorSpec& spec);
+
+// The same with the ConfigMaps and Secrets that `get` returns.
+using GetSource = std::function<base::Result<base::Json>(const ConfigSource&)>;
+base::Result<ServerContext> read_template_context(const GetSource& get,
                                                   const StatefulSet& set,
                                                   const plan::ExecutorSpec& spec);
 

@@ -369,7 +369,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") !=
           std::string::npos);
     const auto newer =
-        testbed.file("newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot"})");
+        testbed.file("newer.json", R"({"apiVersion":"natsctl/v9","kind":"ClusterSnapshot"})");
     check_rehearsal_refused(testbed, {"--snapshot", newer}, {"update natsctl"});
     testbed.file("newer.json",
                  R"({"apiVersion":"natsctl/v1","kind":"ClusterSnapshot","natsctl":"99.0.0"})");

@@ -21,11 +21,11 @@ namespace {
 using Names = std::vector<std::string>;
 
 // The directories of each program, in dependency order.
-const Names kNatsctl = {"base",      "nats",       "findings", "rules",  "plan",  "playbook",
-                        "net",       "platform",   "cluster",  "backup", "probe", "parity",
-                        "release",   "config",     "clients",  "canary", "gates", "discover",
-                        "checks",    "actions",    "run",      "output", "web",   "commands",
-                        "rehearsal", "controller", "cli"};
+const Names kNatsctl = {"base",     "nats",      "findings",   "rules",  "plan",   "playbook",
+                        "net",      "platform",  "cluster",    "backup", "probe",  "parity",
+                        "release",  "config",    "clients",    "canary", "gates",  "discover",
+                        "checks",   "manifests", "actions",    "run",    "output", "web",
+                        "commands", "rehearsal", "controller", "cli"};
 const Names kBroker = {"base",
                        "nats",
                        "broker/log",

@@ -153,8 +153,10 @@ TEST_SUITE("format numbers") {
   }
 
   TEST_CASE("a snapshot has the keys of its apiVersion") {
-    const auto snapshot = rehearsal::read_snapshot(released::path_of("f1b217db", "snapshot.json"));
+    auto snapshot = rehearsal::read_snapshot(released::path_of("f1b217db", "snapshot.json"));
     REQUIRE(snapshot);
+    snapshot->workload = {.outlines = {{"Secret users/users.conf", {"accounts"}}},
+                          .password_origins = {{"app", "$PASSWORD"}}};
     const auto json = released::parse(to_text(*snapshot));
     Keys keys;
     add_keys(keys, "snapshot", json);

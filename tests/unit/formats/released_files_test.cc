@@ -169,8 +169,10 @@ TEST_SUITE("released files") {
     for (const std::string commit : released::kCommits) {
       const auto snapshot = rehearsal::read_snapshot(released::path_of(commit, "snapshot.json"));
       REQUIRE_MESSAGE(snapshot, snapshot.error().what);
-      CHECK(find_loss(released::read_json(commit, "snapshot.json"),
-                      released::parse(to_text(*snapshot))) == std::string());
+      auto stored = released::read_json(commit, "snapshot.json");
+      const auto rewritten = released::parse(to_text(*snapshot));
+      stored.set("apiVersion", rewritten["apiVersion"]);
+      CHECK(find_loss(stored, rewritten) == std::string());
     }
   }
 

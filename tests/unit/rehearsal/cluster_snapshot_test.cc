@@ -102,7 +102,7 @@ TEST_CASE("a config in a snapshot file cannot read local variables or files") {
 TEST_CASE("other files and snapshots of a newer natsctl are rejected with a remedy") {
   const support::TempDir dir;
   const auto newer = rehearsal::read_snapshot(dir.file(
-      "newer.json", R"({"apiVersion":"natsctl/v2","kind":"ClusterSnapshot","natsctl":"3.0.0"})"));
+      "newer.json", R"({"apiVersion":"natsctl/v9","kind":"ClusterSnapshot","natsctl":"3.0.0"})"));
   REQUIRE_FALSE(newer);
   CHECK(newer.error().what.find("natsctl 3.0.0") != std::string::npos);
   CHECK(newer.error().what.find("update natsctl") != std::string::npos);

@@ -1,0 +1,1 @@
+module(manifests DEPENDS base nats findings rules plan playbook platform cluster config gates checks)

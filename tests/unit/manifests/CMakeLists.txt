@@ -1,0 +1,1 @@
+tests(manifests_tests DEPENDS manifests test_support)
