@@ -1,7 +1,7 @@
 # Values for the official NATS chart that make Helm wait for the controller's rollout, and fail if the rollout does.
 # Set the three marked values, then run:
 #
-#   helm upgrade nats nats/nats -f your-values.yaml -f values.yml -f wait-hook.yml --timeout 35m
+#   helm upgrade nats nats/nats --version CHART_VERSION -f your-values.yaml -f values.yml -f wait-hook.yml --timeout 35m
 #
 # Helm does not merge lists. If you already use extraResources, append these items to your list.
 extraResources:
