@@ -146,8 +146,7 @@ findings::Findings check_store_location(const Workload& current,
       after ? fmt::format("The store moves from {} to {}.", describe(*before), describe(*after))
             : fmt::format("The store {} would no longer be on a persistent volume.", directory),
       "Keep the volume and its mount. To move the store, first run `natsctl backup`, and give "
-      "every "
-      "stream three replicas.")};
+      "every stream three replicas.")};
 }
 
 findings::Findings audit_template(const Workload& workload,

@@ -8,7 +8,7 @@
 #include "cluster/io/take_sample.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
-#include "manifests/server_setup.h"
+#include "manifests/live_cluster.h"
 #include "nats/config_parser.h"
 #include "nats/version.h"
 #include "plan/executor_location.h"
@@ -366,24 +366,6 @@ const NodeSnapshot* ClusterSnapshot::find(const std::string& node) const {
   return at == nodes.end() ? nullptr : &*at;
 }
 
-platform::GetSource source_reader(const plan::Plan& plan) {
-  const auto kubectl = std::make_shared<platform::Kubectl>(plan.nodes.front().executor);
-  return [kubectl](const platform::ConfigSource& source) {
-    return kubectl->get(source.kind, source.name, platform::Age::recent);
-  };
-}
-
-Result<manifests::Workload> fetch_workload(const plan::Plan& plan) {
-  const auto& node = plan.nodes.front();
-  const auto set = TRY(platform::Kubectl(node.executor)
-                           .get("statefulset", platform::stateful_set_of(node.executor.pod)));
-  auto workload = TRY(manifests::read_workload(set, node.executor.container, source_reader(plan)));
-  auto setup = manifests::read_server_setup(workload, node, nullptr);
-  workload.outlines = std::move(setup.outlines);
-  workload.password_origins = std::move(setup.password_origins);
-  return workload;
-}
-
 Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                      const cluster::Poller& poller,
                                      const cluster::Snapshot& now,
@@ -399,7 +381,7 @@ Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
   snapshot.streams = TRY(read_streams(poller, now));
   snapshot.active_streams = checks::find_active_streams(now);
   TRY(record_clients(snapshot, plan, poller, now));
-  if (platform::uses_pod_template(plan)) snapshot.workload = TRY(fetch_workload(plan));
+  if (platform::uses_pod_template(plan)) snapshot.workload = TRY(manifests::fetch_workload(plan));
   snapshot.plan = topology_of(plan);
   snapshot.plan->release.version = snapshot.nodes.front().version();
   return snapshot;

@@ -56,10 +56,6 @@ struct ClusterSnapshot {
   const NodeSnapshot* find(const std::string& node) const;
 };
 
-// These read the StatefulSet of a plan whose members are Pods, and its ConfigMaps and Secrets.
-base::Result<manifests::Workload> fetch_workload(const plan::Plan& plan);
-platform::GetSource source_reader(const plan::Plan& plan);
-
 // Takes a snapshot of the running cluster without modifying it. The result includes any secrets in
 // the server configs; to_text() removes them.
 base::Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,

@@ -9,6 +9,7 @@
 #include "commands/review.h"
 #include "config/known_keys.h"
 #include "findings/not_checked.h"
+#include "manifests/live_cluster.h"
 #include "output/overview.h"
 #include "output/reports.h"
 #include "platform/platform.h"
@@ -83,13 +84,13 @@ int read_running(const commands::Settings& settings,
         run::Reason::usage_error,
         "manifests need a cluster on Kubernetes; pass --statefulset, or a plan with one");
   if (commands::needs_monitoring_proxy(session)) return commands::refuse_unmonitored(session);
-  auto workload = fetch_workload(session.plan);
+  auto workload = manifests::fetch_workload(session.plan);
   if (!workload)
     return output::fail(settings.output, run::Reason::not_ready, workload.error().what);
   present = {.plan = session.plan,
              .workload = *std::move(workload),
              .now = commands::poll_between_elections(session),
-             .get = source_reader(session.plan)};
+             .get = manifests::source_reader(session.plan)};
   return run::kSuccess;
 }
 
@@ -136,22 +137,10 @@ int read_recorded(const commands::Settings& settings,
 // A running Pod of the same image can test a config that it gets on its standard input.
 std::optional<ConfigTester> find_tester_in_pod(const Present& present,
                                                const plan::Release& release) {
-  const auto& spec = present.plan.nodes.front().executor;
   if (present.workload.is_recorded || present.workload.set.image != release.image)
     return std::nullopt;
-  platform::Kubectl kubectl(spec);
-  const auto is_allowed = kubectl.is_allowed({"create", "pods/exec", spec.pod});
-  const auto argv = kubectl.command_line({"exec",
-                                          "-i",
-                                          spec.pod,
-                                          "-c",
-                                          spec.container,
-                                          "--",
-                                          "nats-server",
-                                          "-t",
-                                          "-c",
-                                          base::kStandardInput});
-  if (!is_allowed || !*is_allowed || !argv) return std::nullopt;
+  const auto argv = manifests::config_test_in_pod(present.plan);
+  if (!argv) return std::nullopt;
   ConfigTester tester = [command =
                              *argv](const std::string& text) -> base::Result<base::CommandResult> {
     auto result = TRY(base::run_command({.argv = command, .input = text}));

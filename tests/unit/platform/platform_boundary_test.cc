@@ -50,7 +50,9 @@ TEST_SUITE("platform: boundary") {
     for (const auto& entry : fs::recursive_directory_iterator(sources)) {
       const auto file = entry.path().lexically_relative(sources);
       if (file.extension() != ".h" && file.extension() != ".cc") continue;
-      if (*file.begin() == "platform" || *file.begin() == "plan") continue;
+      // Manifests exist only on Kubernetes, so that library has no platform to ask for.
+      if (*file.begin() == "platform" || *file.begin() == "plan" || *file.begin() == "manifests")
+        continue;
       ++files;
       const auto text = base::read_file(entry.path());
       REQUIRE(text);
