@@ -113,15 +113,16 @@ Settings for_local_run(Settings settings) {
 }
 
 // Starts a run that takes over, and is aborted before its first step. It thus only cleans up.
-int abort_by_takeover(const Settings& settings, PlanSource source, const ControlOptions& options) {
+int abort_by_takeover(const Settings& settings,
+                      const PlanSource& source,
+                      const ControlOptions& options) {
   auto [session, exit_code] = open_session(settings, source);
   if (!session) return exit_code;
   const auto record = read_unfinished_run(*session, options.run_options.take_over).record;
   const auto playbook = load_playbook(*session);
   if (!playbook) return run::kUsageError;
   if (!record)
-    return output::fail(
-        settings.output, run::Reason::usage_error, "the run has finished meanwhile");
+    return output::fail(settings.output, run::Reason::usage_error, "the run has just finished");
 
   const auto terminal = settings.terminal();
   const auto cluster = name_of_cluster(session->plan);
@@ -220,7 +221,7 @@ int stop_cluster_run(const Settings& settings,
   source.to = record.release;
   source.playbook = record.playbook;
   found.session.reset();
-  return abort_by_takeover(settings, std::move(source), options);
+  return abort_by_takeover(settings, source, options);
 }
 
 }  // namespace commands

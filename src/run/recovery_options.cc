@@ -64,7 +64,7 @@ bool is_rollback_worth_offering(const RunState& state) {
 
 // `natsctl abort CLUSTER` without the journal starts such a run, which only cleans up.
 bool only_aborts_predecessor(const RunState& state) {
-  return state.predecessor && state.request == ControlRequest::abort && state.ever_touched.empty();
+  return state.predecessor && state.reason == Reason::aborted && state.ever_touched.empty();
 }
 
 // A finished run cannot be resumed, but its command can be repeated.

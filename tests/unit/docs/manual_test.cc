@@ -176,7 +176,8 @@ TEST_SUITE("manual") {
     const std::string kTargets = "check upgrade rehearse discover runbook";
     const std::string kClusters =
         "check upgrade status rehearse drill discover runbook reload restart repair replace "
-        "add-temp-node remove-temp-node drain rebalance rollback runs backup restore";
+        "add-temp-node remove-temp-node drain rebalance rollback runs backup restore resume pause "
+        "abort";
     const std::vector<std::pair<std::string, std::string>> rows = {
         {"--to --image", kTargets + " add-temp-node rollback"},
         {"--binary", kTargets + " add-temp-node rollback backup restore"},
@@ -193,7 +194,7 @@ TEST_SUITE("manual") {
         {"--report", kRuns + " rehearse"},
         {"--deadline", kRuns + " rehearse wait"},
         {"--take-over", kRuns + " rollback abort add-temp-node remove-temp-node"},
-        {"--yes", "upgrade rollback drill reload restart repair replace restore"},
+        {"--yes", "upgrade resume abort rollback drill reload restart repair replace restore"},
         {"--dry-run", "upgrade rollback drill reload restart repair replace backup restore"},
         {"--accept",
          kRuns + " check rollback abort rehearse drill add-temp-node remove-temp-node drain "
