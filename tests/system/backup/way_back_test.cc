@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Runs the restore commands that other commands print.
+#include "base/files.h"
 #include "base/text.h"
 #include "tests/support/eventually.h"
 #include "tests/system/backup/account_client.h"
@@ -51,9 +52,10 @@ struct ClusterWithOrders {
   e2e::Testbed testbed{{.members = {"A", "B", "D"},
                         .from = support::Release::real("2.10"),
                         .to = support::Release::real("newest"),
-                        .users =
-                            "accounts { APP { jetstream: enabled, users: [ { user: app } ] } }\n"
-                            "no_auth_user: app",
+                        .users = "accounts { APP { jetstream: enabled, users: [ { user: app } ] }\n"
+                                 "  SYS { users: [ { user: sys, password: sesame } ] } }\n"
+                                 "system_account: SYS\n"
+                                 "no_auth_user: app",
                         .jetstream = true,
                         .accepted = {"series-skipped", "no-rollback", "duplicate-messages"},
                         .gate_timeout = "90s"}};
@@ -86,6 +88,10 @@ TEST_SUITE("backup: way back") {
     const auto gone = client().info("ORDERS")["cluster"]["leader"].text();
     ::kill(testbed.pid_of(gone), SIGKILL);
 
+    testbed.file("password", "sesame");
+    testbed.file("before.yaml",
+                 base::read_or_empty(testbed.before()) +
+                     "system_auth: { user: sys, password_file: password }\n");
     std::vector<std::string> repair = {"repair", "--yes", testbed.before(), "--remove-peer", gone};
     e2e::CommandOutput refused;
     support::eventually("the peer counts as gone", [&] {

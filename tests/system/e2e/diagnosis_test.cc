@@ -148,7 +148,7 @@ TEST_SUITE("diagnosis") {
     apply_remedy(testbed, {"restart", "--only", "D"});
   }
 
-  TEST_CASE("a missing route is restored by the reload that status prints") {
+  TEST_CASE("a missing route is restored by the reload that status advises") {
     auto options = diagnosed_cluster(false);
     options.members = {"A", "D"};
     const e2e::Testbed testbed(options);
@@ -157,7 +157,7 @@ TEST_SUITE("diagnosis") {
       edit_config(testbed, node, "//127.0.0.1", "//127.0.0.2");
       ::kill(testbed.pid_of(node), SIGHUP);
     }
-    wait_for_problem(testbed, "To reload once fixed");
+    wait_for_problem(testbed, "add the routes and reload");
 
     for (const auto& node : options.members)
       testbed.file(node + ".conf", testbed.config_of(node));

@@ -254,8 +254,7 @@ TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
       testbed, "certificate-invalid", "routes.pem is missing the key usage clientAuth");
   root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
   install(clients, successor);
-  check_rotation_refused(
-      testbed, "certificate-invalid", "clients.pem or its chain is expired or not yet valid");
+  check_rotation_refused(testbed, "certificate-invalid", "clients.pem expired on");
 }
 
 TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
@@ -280,7 +279,7 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
     fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
   };
   authority.shorten(clients, std::chrono::seconds(-1));
-  refused("clients.pem or its chain is expired or not yet valid");
+  refused("clients.pem expired on");
   authority.issue("clients", "server", {}, "elsewhere");
   refused("is missing DNS:localhost");
   replace_by_stranger(clients);
