@@ -22,7 +22,7 @@ e2e::TestbedOptions rescue_options(const std::string& series, std::vector<std::s
   options.from = options.to = support::Release::real(series);
   options.jetstream = true;
   options.gate_timeout = "60s";
-  options.users = e2e::two_accounts();
+  options.users = e2e::two_accounts("jetstream: enabled, ");
   return options;
 }
 
