@@ -111,6 +111,7 @@ Result<ConfigValidation> validate_configs(const ClusterSnapshot& cluster,
                                           const Releases& releases) {
   ConfigValidation result;
   std::set<std::string> replaced;
+  std::map<fs::path, ConfigTester> testers;  // by binary
   for (const auto& node : cluster.nodes) {
     const auto running = releases.before.find(node.name);
     if (running == releases.before.end()) continue;  // not in the plan
@@ -119,8 +120,9 @@ Result<ConfigValidation> validate_configs(const ClusterSnapshot& cluster,
     if (node.next_config && running->second.version != tested.front().version)
       tested.insert(tested.begin(), running->second);
     for (const auto& release : tested) {
+      auto& tester = testers[release.binary];
+      if (!tester) tester = TRY(make_local_tester(release.binary));
       // A snapshot has no positions of the current config.
-      const auto tester = TRY(make_local_tester(release.binary));
       const auto rejection = TRY(
           find_rejection(node.name, config, release.version, tester, node.next_config.has_value()));
       findings::append(result.rejections, rejection);
