@@ -150,6 +150,16 @@ findings::Finding assess_data_loss(const Input& input, const cluster::MetaPeer& 
   return note;
 }
 
+findings::Findings check_access_for_removal(const Input& input,
+                                            const playbook::RepairOptions& options) {
+  if (options.peers.empty() || input.poller->system() || has_temp_node_access(input)) return {};
+  return {
+      kCannotRepair.at("",
+                       "Only the system account can remove a peer, and natsctl has no access.",
+                       "Pass --system-user or --system-creds. Except in operator mode, a temporary "
+                       "node with `temp_node.use: auto` also gives access.")};
+}
+
 findings::Findings check_peers(const Input& input, const playbook::RepairOptions& options) {
   findings::Findings found;
   // Only the meta leader lists the peers, and a server that is to be removed is not polled.
@@ -348,6 +358,7 @@ findings::Findings check_account_limits(const Input& input, const std::vector<st
 findings::Findings check_repair(const Input& input) {
   const auto options = playbook::repair_options_of(input.steps);
   auto found = check_peers(input, options);
+  findings::append(found, check_access_for_removal(input, options));
   findings::append(found, check_rescue(input));
   findings::append(found, check_account_limits(input, options.peers));
   findings::append(found, check_named_streams(input, options));

@@ -7,6 +7,7 @@
 #include "cluster/orphaned_consumers.h"
 #include "cluster/silent_routes.h"
 #include "cluster/snapshot_summary.h"
+#include "rules/behavior.h"
 
 #include <algorithm>
 #include <limits>
@@ -240,6 +241,7 @@ struct MetaGroup {
   int size = 0;
   int available = 0;
   bool has_leader = false;
+  bool can_lower_quorum = true;
   base::nanoseconds without_leader = base::nanoseconds::max();  // as all of its servers report
   Servers leaders = {};                                         // each with a majority
 };
@@ -266,6 +268,7 @@ std::map<std::string, MetaGroup> find_meta_groups(const Servers& servers) {
     group.size = std::max(group.size, meta.cluster_size);
     ++group.available;
     group.has_leader |= !meta.leader.empty();
+    group.can_lower_quorum &= rules::Behavior("meta-rescue").is_in(server->varz->version);
     group.without_leader = std::min(group.without_leader, server->without_meta_leader);
     if (leads_majority(*server)) group.leaders.push_back(server);
   }
@@ -304,6 +307,13 @@ Diagnosis diagnose_split(const std::string& domain,
 // vote. Verified with 2.10.27 and 2.12.15.
 std::string remedy_for_lost_quorum(const MetaGroup& group, bool has_unavailable) {
   if (group.available >= group.size) return "Check the server logs for failed elections.";
+  if (group.can_lower_quorum && group.available <= group.size / 2)
+    return fmt::format(
+        "It needs {} of its {} servers. Start the others. If they are permanently gone, name them "
+        "in "
+        "`natsctl repair --remove-peer`, which lowers the quorum.",
+        group.size / 2 + 1,
+        group.size);
   if (has_unavailable)
     return fmt::format("It needs {} of its {} servers.", group.size / 2 + 1, group.size);
   return fmt::format(

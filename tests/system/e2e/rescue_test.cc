@@ -112,9 +112,7 @@ TEST_SUITE("repair: lost peers") {
     e2e::kill_server(testbed, "B");
     e2e::kill_server(testbed, "D");
     testbed.file("D.conf",
-                 base::replace_all(testbed.config_of("D"),
-                                   "cluster {",
-                                   "cluster { authorization { user: other, password: other },"));
+                 base::replace_all(testbed.config_of("D"), "{ name: demo", "{ name: other"));
     testbed.manual_start("D", support::Release::real("2.15").binary);
     support::eventually("D runs", [&] { return testbed.answers("D"); });
     cluster.wait_for_lost_quorum();
