@@ -9,10 +9,13 @@
 #include "commands/release_path.h"
 #include "commands/roll_back_cluster.h"
 #include "commands/same_cluster.h"
+#include "commands/transfer_report.h"
 #include "commands/unfinished_run.h"
 #include "commands/upgrade.h"
 #include "nats/version.h"
 #include "output/overview.h"
+#include "platform/operator_name.h"
+#include "run/control_request.h"
 #include "run/recovery_options.h"
 
 #include <algorithm>
@@ -26,7 +29,8 @@ namespace {
 struct UnfinishedRun {
   int exit_code = run::kSuccess;  // of an error, which has been printed
   std::string local_run = {};     // its ID, if this machine has the journal
-  // Otherwise, what the servers know. No process is executing the run.
+  std::string obstacle = {};      // why the lease is not available, if the run is not local
+  // Otherwise, what the servers know. The record is unset if there is an obstacle.
   std::unique_ptr<Session> session = {};
   run::RunRecord record = {};
   run::ClusterHistory history = {};
@@ -54,18 +58,37 @@ UnfinishedRun find_unfinished_run(const Settings& settings,
   const auto status = read_unfinished_run(*session, options.take_over);
   if (auto run = find_local_run(*session, status); !run.empty())
     return {.local_run = std::move(run)};
-  if (!status.obstacle.empty()) {
-    return {.exit_code = output::fail(
-                settings.output,
-                run::Reason::locked,
-                status.obstacle + "\nAn active run takes requests only on its own machine, or "
-                                  "through its web page.")};
-  }
+  if (!status.obstacle.empty()) return {.obstacle = status.obstacle, .session = std::move(session)};
   if (status.record)
     return {.session = std::move(session), .record = *status.record, .history = std::move(history)};
   return {.exit_code = output::fail(settings.output,
                                     run::Reason::usage_error,
                                     name_of_cluster(session->plan) + " has no unfinished run")};
+}
+
+int send_to_other_machine(const UnfinishedRun& found, run::ControlRequest request) {
+  auto& session = *found.session;
+  const auto progress = print_progress();
+  const auto run =
+      run::Leases(session.plan, session.executors, *session.clock, lease_options("", false))
+          .send_request({.request = request, .by = platform::operator_name(session.plan)});
+  if (!run) {
+    if (const int exit_code = output::fail_if_interrupted(session.settings.output))
+      return exit_code;
+    return output::fail(
+        session.settings.output,
+        run::Reason::locked,
+        fmt::format("{}\nThe request was not delivered: {}.", found.obstacle, run.error().what));
+  }
+  output::print_line(fmt::format(
+      "run {} will {} when its current node is done", run::path_id_of(*run), name_of(request)));
+  return run::kSuccess;
+}
+
+// A built-in playbook, whose run another machine can repeat from the version alone.
+bool changes_version(const run::RunRecord& record) {
+  return (record.playbook == playbook::kUpgrade || record.playbook == "downgrade") &&
+         nats::Version::parse(record.release);
 }
 
 int refuse_takeover(const Settings& settings, const run::RunRecord& record) {
@@ -80,9 +103,8 @@ int refuse_takeover(const Settings& settings, const run::RunRecord& record) {
 std::optional<run::HistoryEntry> find_change_of_version(const UnfinishedRun& found) {
   const auto& record = found.record;
   const auto change = found.history.find_run(record.run);
-  const bool is_built_in = record.playbook == playbook::kUpgrade || record.playbook == "downgrade";
-  return is_built_in && change && change->to == record.release && change->changes_version() &&
-                 nats::Version::parse(record.release)
+  return changes_version(record) && change && change->to == record.release &&
+                 change->changes_version()
              ? change
              : std::nullopt;
 }
@@ -164,6 +186,8 @@ int resume_cluster(const Settings& settings, const PlanSource& cluster, ControlO
   if (found.exit_code != run::kSuccess) return found.exit_code;
   options.run = found.local_run;
   if (!options.run.empty()) return resume_run(for_local_run(settings), options);
+  if (!found.obstacle.empty())
+    return output::fail(settings.output, run::Reason::locked, found.obstacle);
 
   const auto change = find_change_of_version(found);
   const auto& record = found.record;
@@ -196,6 +220,7 @@ int stop_cluster_run(const Settings& settings,
   if (found.exit_code != run::kSuccess) return found.exit_code;
   options.run = found.local_run;
   if (!options.run.empty()) return send_or_execute(for_local_run(settings), options, request);
+  if (!found.obstacle.empty()) return send_to_other_machine(found, request);
 
   const auto& record = found.record;
   if (request == run::ControlRequest::pause) {
@@ -211,10 +236,9 @@ int stop_cluster_run(const Settings& settings,
                     "it with natsctl resume or natsctl rollback.",
                     record.node_in_progress));
   }
-  if (record.paused_run ||
-      (record.playbook != playbook::kRestart && record.playbook != playbook::kUpgrade &&
-       record.playbook != "downgrade") ||
-      !nats::Version::parse(record.release))
+  const bool restarts =
+      record.playbook == playbook::kRestart && nats::Version::parse(record.release);
+  if (record.paused_run || !(restarts || changes_version(record)))
     return refuse_takeover(settings, record);
 
   auto source = cluster;

@@ -134,6 +134,10 @@ run::RunnerOptions runner_options(Session& session,
   result.user = platform::operator_name(session.plan);
   result.target = with_target("", session.target());
   result.lease = lease_options(active_run.run, options.take_over);
+  result.lease.on_request = [store = active_run.store, run = active_run.run](const auto& received) {
+    if (const auto kept = store.write_request(run, received.request, received.by); !kept)
+      base::log::warn("cannot keep a request from {}: {}", received.by, kept.error().what);
+  };
   result.signal = session.settings.graceful();
 
   result.pending_request = [store = active_run.store, run = active_run.run] {

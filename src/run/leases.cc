@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "base/wait.h"
 #include "platform/for_each_node_parallel.h"
+#include "run/control_request.h"
 
 #include <algorithm>
 #include <set>
@@ -21,6 +22,7 @@ namespace {
 
 constexpr std::int64_t kMaxGeneration = std::int64_t{1} << 53U;
 constexpr int kMaxSwapAttempts = 3;
+constexpr std::int64_t kFirstFormatWithRequests = 4;
 
 // Drops the keep-alive callback, so that lease commands do not trigger a recursive renewal.
 base::WaitContext wait_context_without_callbacks() {
@@ -104,6 +106,7 @@ Result<Leases::Status> Leases::read_unknown_copies() {
   for (const auto& copy : copies_) {
     if (!copy.revision) continue;
     if (status.obstacle.empty()) status.obstacle = find_obstacle(copy);
+    if (copy.document) deliver_request((*copy.document)["lease"]);
     if (copy.document &&
         (*copy.document)["generation"].integer() > (*newest)["generation"].integer())
       newest = &*copy.document;
@@ -113,6 +116,21 @@ Result<Leases::Status> Leases::read_unknown_copies() {
   if (const auto& record = (*newest)["record"]; !record.is_null())
     status.record = TRY(record_from_json(record));
   return status;
+}
+
+Result<Leases::Status> Leases::read_all_copies() {
+  for (auto& copy : copies_)
+    copy.revision.reset();
+  are_copies_current_ = false;
+  return read_unknown_copies();
+}
+
+// Whoever controls one server can write the lease, and so may stop the run, but not make it roll back.
+void Leases::deliver_request(const Json& lease) const {
+  const auto request = parse_control_request(lease["request"]["type"].text());
+  if (options_.on_request && is_lease_of(options_.self, lease) &&
+      (request == ControlRequest::pause || request == ControlRequest::abort))
+    options_.on_request({.request = *request, .by = lease["request"]["by"].text()});
 }
 
 std::string Leases::find_obstacle(const Copy& copy) const {
@@ -251,10 +269,46 @@ Result<void> Leases::confirm(base::nanoseconds max_age) {
 
 Result<Leases::Status> Leases::read() {
   const std::lock_guard lock(mutex_);
-  for (auto& copy : copies_)
-    copy.revision.reset();
-  are_copies_current_ = false;
-  return read_unknown_copies();
+  return read_all_copies();
+}
+
+Result<std::string> Leases::send_request(const RequestReceived& request) {
+  const std::lock_guard lock(mutex_);
+  const auto is_held_by_other = [&](const Copy& copy) {
+    return copy.revision && copy.document && !find_obstacle(copy).empty();
+  };
+  const Copy* carrier = nullptr;  // has the request
+  std::string run;
+  const auto write_request = [&]() -> Result<bool> {
+    TRY(read_all_copies());
+    const auto copy = std::ranges::find_if(copies_, is_held_by_other);
+    if (copy == copies_.end()) return Error(ErrorCode::not_found, "no run is active");
+    auto document = *copy->document;
+    auto lease = document["lease"];
+    run = lease["run"].text();
+    if (document["format"].integer() < kFirstFormatWithRequests)
+      return Error(ErrorCode::refused,
+                   "an older natsctl executes it, which takes requests only on its own machine");
+    lease.set("request", Json::object({{"type", name_of(request.request)}, {"by", request.by}}));
+    document.set("lease", lease);
+    const base::LeaseExemption exemption;
+    carrier = &*copy;
+    return TRY(copy->store->replace(*copy->revision, document.dump() + "\n")).has_value();
+  };
+  const auto is_read = [&] {
+    return carrier->revision && carrier->document &&
+           (*carrier->document)["lease"]["request"].is_null();
+  };
+  const auto has_ended = [&]() -> Result<bool> {
+    TRY(read_all_copies());
+    return is_read() || (carrier->revision && !is_held_by_other(*carrier));
+  };
+  const base::Wait wait{
+      "waiting for the run to read the request", kDuration, std::chrono::seconds(1)};
+  if (TRY(base::wait_until(wait, write_request)) && TRY(base::wait_until(wait, has_ended)) &&
+      is_read())
+    return run;
+  return Error(ErrorCode::timeout, "its process has not responded, and may have been killed");
 }
 
 Result<void> Leases::hold(Claim claim) {
@@ -286,7 +340,9 @@ std::vector<std::string> Leases::release(const std::optional<RunRecord>& record)
   if (!renewed_) write(Json(), found_);
   std::vector<std::string> unreleased;
   if (renewed_ && !conflict_) {
-    if (read_unknown_copies()) write(Json(), claim_.record ? record : found_);
+    for (int attempt = 1; attempt <= kMaxSwapAttempts; ++attempt) {  // a request may have arrived
+      if (!read_unknown_copies() || write(Json(), claim_.record ? record : found_)) break;
+    }
     for (const auto& copy : copies_) {
       if (copy.failure) unreleased.push_back(copy.node->name);
     }

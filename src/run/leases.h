@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/lease_check.h"
 #include "platform/executor.h"
+#include "run/event.h"
 #include "run/exit_code.h"
 #include "run/run_record.h"
 
@@ -24,6 +25,9 @@
 // outlives the lease until the run has nothing left to do. Each write is a compare-and-swap that
 // increments the generation, and the highest generation wins if copies differ. A process writes
 // before each step, and each change checks the lease again (platform/fence.h, base/lease_check.h).
+//
+// Another machine can add a request to pause or abort to the lease. The holder's next write then
+// conflicts, so it reads the request, and writes the lease without it.
 namespace run {
 
 struct LeaseOwner {
@@ -38,6 +42,7 @@ struct LeaseOptions {
   // Returns whether the given LeaseOwner::process is still running on this host.
   std::function<bool(const std::string& process)> is_alive = {};
   bool take_over = false;  // the operator confirmed that the lease holder is dead
+  std::function<void(const RequestReceived&)> on_request = {};  // from another machine
 };
 
 // A compare-and-swap update of the run record stored in the cluster: the record to write, and the
@@ -95,6 +100,10 @@ class Leases {
   // they keep the old run record.
   std::vector<std::string> release(const std::optional<RunRecord>& record);
 
+  // Asks the process that holds the lease to pause or abort, and waits until it has read the request.
+  // Returns the ID of its run. Fails with ErrorCode::not_found if no other process holds the lease.
+  base::Result<std::string> send_request(const RequestReceived& request);
+
   bool is_held() const;
   std::optional<Conflict> conflict() const;
 
@@ -110,6 +119,8 @@ class Leases {
 
   void for_each_copy(const std::function<void(Copy&)>& work);
   base::Result<Status> read_unknown_copies();
+  base::Result<Status> read_all_copies();
+  void deliver_request(const base::Json& lease) const;
   std::string find_obstacle(const Copy& copy) const;
   std::optional<Conflict> find_conflict(const Status& status) const;
   bool write(base::Json lease, const std::optional<RunRecord>& record);

@@ -23,9 +23,9 @@
 // `status` suggest a rollback to some version, and pause a run for data that seems to be missing.
 namespace run {
 
-// The format of the document that holds the record (leases.h). Format 2 added the direction, and
-// format 3 `at_stop`.
-inline constexpr std::int64_t kRecordFormat = 3;
+// The format of the document that holds the record (leases.h). Format 2 added the direction,
+// format 3 `at_stop`, and format 4 the request in the lease.
+inline constexpr std::int64_t kRecordFormat = 4;
 
 // Whether a run is making its change or undoing it. A record of format 1 does not say.
 enum class Direction { unknown, forward, rollback };

@@ -215,6 +215,10 @@ StepResult Runner::execute(const Step& step) {
     // The wait for the other servers may have used up the window.
     if (auto lack = describe_lack_of_time(run_); !lack.empty())
       return Error(ErrorCode::canceled, std::move(lack));
+    // Only a renewal finds a request from another machine. The step's own reports a failure.
+    static_cast<void>(run_.leases.confirm({}));
+    if (run_.options.pending_request && run_.options.pending_request())
+      return Error(ErrorCode::canceled, "a request has arrived");
   } else if (step.restarts_member() && phase < NodePhase::restarting &&
              std::ranges::any_of(state().steps.list, &Step::runs_command)) {
     TRY(check_config(step.node));  // a command may have edited the config (I5)

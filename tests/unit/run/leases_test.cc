@@ -107,6 +107,26 @@ TEST_CASE("a lease lost before a change stops the run, even with --take-over") {
   CHECK(fixture.servers["B"].starts.empty());
 }
 
+TEST_CASE("a request in the lease is delivered only if it stops the run") {
+  for (const std::string type : {"pause", "abort", "rollback", "approve", "other"}) {
+    RunnerFixture fixture;
+    std::set<std::string> senders;
+    fixture.options.lease.on_request = [&](const auto& received) { senders.insert(received.by); };
+    fixture.when_waiting = [&](const std::string& step) {
+      if (step != "B/wait") return;
+      auto& text = fixture.executor("A").store.text;
+      auto document = *base::Json::parse(text);
+      auto lease = document["lease"];
+      lease.set("request", base::Json::object({{"type", type}, {"by", "bob@there"}}));
+      document.set("lease", lease);
+      text = document.dump() + "\n";
+    };
+    CHECK(fixture.upgrade().reason == Reason::succeeded);
+    CHECK(senders.contains("bob@there") == (type == "pause" || type == "abort"));
+    check_finished(fixture);
+  }
+}
+
 TEST_CASE("a run does not start unless its record can be written on every member") {
   RunnerFixture fixture;
   fixture.executor("B").store.is_full = true;
