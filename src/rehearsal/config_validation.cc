@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "config/config_editor.h"
+#include "findings/not_checked.h"
 #include "nats/config_parser.h"
 #include "net/certificate_authority.h"
 #include "rehearsal/sandbox_directory.h"
@@ -97,9 +98,16 @@ Result<findings::Findings> find_rejection(const std::string& node,
   const auto text = tested.text();
   auto errors =
       find_errors(TRY(tester(text)), has_positions ? find_positions(text, config) : Positions());
-  // The server may have tried to read a placeholder, whose key is reported as untested.
-  std::erase_if(errors,
-                [](const std::string& error) { return error.contains("open placeholder"); });
+  const auto erase_unread = [&](const std::string& file) {
+    return std::erase_if(errors, [&](const auto& error) { return error.contains("open " + file); });
+  };
+  erase_unread("placeholder-");  // its key is reported as untested
+  // Only a local tester has that file. Without it, the server stops after parsing.
+  if (erase_unread(config::kPlaceholderPem) > 0 && errors.empty())
+    return findings::Findings{findings::kNotChecked.at(
+        "config",
+        "In a Pod, nats-server can test only the syntax of a config with TLS.",
+        "Pass --binary.")};
   if (errors.empty()) return findings::Findings();
   return findings::Findings{checks::kConfigRejected.at(
       node,

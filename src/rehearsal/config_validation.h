@@ -19,7 +19,8 @@ inline constexpr const char* kTestedFile = "nats.conf";
 // The binary runs in a temporary directory, with an empty environment.
 base::Result<ConfigTester> make_local_tester(const std::filesystem::path& binary);
 
-// Tests the config with placeholders for its secrets and paths. Returns a finding if it is rejected.
+// Tests the config with placeholders for its secrets and paths. Returns a finding if it is rejected,
+// or tested only in part.
 // `has_positions` is false if the lines of the config are not those of a file that the user has.
 base::Result<findings::Findings> find_rejection(const std::string& node,
                                                 const config::ServerConfig& config,

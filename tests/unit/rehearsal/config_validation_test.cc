@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/config_validation.h"
 
+#include "base/files.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "nats/config_parser.h"
@@ -32,6 +33,24 @@ rehearsal::ConfigValidation validate_with(const support::Release& release,
 }  // namespace
 
 TEST_SUITE("rehearsal: config validation") {
+  TEST_CASE("a tester without the placeholder certificate says what it could not test") {
+    const support::TempDir pod;
+    const auto release = support::Release::real("newest");
+    const auto test = [&](const std::string& text) {
+      const auto found = rehearsal::find_rejection(
+          "A", config_from(text), release.version, [&](const std::string& tested) {
+            REQUIRE(base::write_file(pod / rehearsal::kTestedFile, tested));
+            return base::run_command({{release.binary, "-t", "-c", pod / rehearsal::kTestedFile}});
+          });
+      REQUIRE(found);
+      return found->empty() ? "" : found->front().id;
+    };
+    const std::string tls = "tls { cert_file: a.pem, key_file: a.key }\n";
+    CHECK(test("port: 4222") == "");
+    CHECK(test(tls) == "not-checked");
+    CHECK(test(tls + "max_payloads: 1") == "config-rejected");
+  }
+
   TEST_CASE("a valid config passes without its files and secrets, which are reported as untested") {
     const support::TempDir host;
     const auto text = base::replace_all(R"(
