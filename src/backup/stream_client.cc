@@ -22,6 +22,13 @@ using base::Result;
 constexpr auto kRequestTimeout = std::chrono::seconds(15);
 constexpr auto kMaxSilence = std::chrono::seconds(30);
 
+// A server that gets no chunk for five seconds gives up, and another attempt may succeed. It says so even
+// if its first response was lost. Source: nats-server server/jetstream_api.go, processStreamRestore.
+Error with_stall_as_timeout(Error error) {
+  if (error.what.ends_with("is stalled")) error.code = ErrorCode::timeout;
+  return error;
+}
+
 // Sends the chunks of a restore without waiting for each response.
 class ChunkSender {
  public:
@@ -193,7 +200,7 @@ Result<nats::StreamState> StreamClient::upload(const Json& description,
     state = parse_state(info["state"]);
     return {};
   };
-  TRY(with_inbox(send_archive));
+  if (const auto sent = with_inbox(send_archive); !sent) return with_stall_as_timeout(sent.error());
   return state;
 }
 
