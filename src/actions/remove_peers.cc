@@ -42,11 +42,18 @@ std::vector<cluster::MetaPeer> named_peers(const Context& context, const cluster
 Result<void> remove_peer(Context& context, const cluster::MetaPeer& gone) {
   if (!gone.is_silent()) return Error(ErrorCode::refused, "the server is online again");
   const auto now = context.poller.cached();
-  const auto orphaned =
-      cluster::find_orphaned_streams(context.plan, context.poller, now, gone.domain);
+  auto lost = cluster::find_orphaned_streams(context.plan, context.poller, now, gone.domain).names;
   TRY(remove_meta_peer(context, gone));
-  if (!orphaned.names.empty())
-    context.add_note("streams lost with the server: " + base::join(orphaned.names, ", "));
+  const auto known = findings::with_id(*context.found, cluster::kStreamLost.id);
+  std::erase_if(lost, [&](const std::string& path) {
+    return std::ranges::contains(known, path, &findings::Finding::subject);
+  });
+  if (lost.empty()) return {};
+  context.add_note("streams lost with the server: " + base::join(lost, ", "));
+  findings::Findings found;
+  for (const auto& path : lost)
+    found.push_back(cluster::kStreamLost.at(path, "No remaining server has a replica."));
+  context.run.record_findings(found);
   return {};
 }
 

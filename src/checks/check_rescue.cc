@@ -37,6 +37,14 @@ const findings::Kind kMetaRescue(
 
 namespace {
 
+const findings::Kind kPeerMayBeFrozen(
+    {.id = "peer-may-be-frozen",
+     .severity = findings::Severity::risk,
+     .why = "If it wakes up after its removal, it deletes its streams.",
+     .explanation = "A host that is gone accepts no connections. One that accepts them and then "
+                    "sends nothing has a server that is stopped or overloaded, and whose data may "
+                    "still be whole. A proxy in front of a dead server looks the same."});
+
 // Longer than an election timeout, after which a peer that runs asks for votes.
 // Source: nats-server server/raft.go, maxElectionTimeoutDefault.
 constexpr auto kTimeOfSilence = std::chrono::seconds(10);
@@ -97,17 +105,24 @@ findings::Findings check_routes_to_lost_peers(const Input& input,
         routes.push_back(*route);
     }
   }
-  const auto names = base::map_concurrently(routes, kMaxConcurrentProbes, [](const auto& route) {
-    const auto info = net::fetch_server_info(route, kRouteProbeTimeout);
-    return info ? info->server_name : std::string();
+  const auto infos = base::map_concurrently(routes, kMaxConcurrentProbes, [](const auto& route) {
+    return net::fetch_server_info(route, kRouteProbeTimeout);
   });
 
   findings::Findings found;
   for (std::size_t i = 0; i < routes.size(); ++i) {
-    if (std::ranges::none_of(group.lost, [&](const auto& gone) { return gone.is_named(names[i]); }))
+    const auto& info = infos[i];
+    if (!info && info.error().code == base::ErrorCode::timeout)
+      found.push_back(
+          kPeerMayBeFrozen.at(routes[i].text(),
+                              "This route port accepts connections, but no server answers.",
+                              "Resume the server there, or end its process."));
+    if (!info || std::ranges::none_of(group.lost, [&](const auto& gone) {
+          return gone.is_named(info->server_name);
+        }))
       continue;
     found.push_back(kCannotRepair.at(
-        names[i],
+        info->server_name,
         fmt::format("This server is running at {}, but is cut off from the others.",
                     routes[i].text()),
         "Restore its routes, or stop it."));
@@ -156,18 +171,20 @@ std::vector<std::string> find_servers_without_rescue(const Input& input) {
 }
 
 findings::Findings check_lost_quorum(const Input& input, const cluster::LostQuorum& group) {
+  findings::Findings found;
   for (const auto check :
        {check_rescue_request, check_routes_to_lost_peers, check_lasting_silence}) {
-    if (auto errors = check(input, group); !errors.empty()) return errors;
+    findings::append(found, check(input, group));
+    if (!findings::with_id(found, kCannotRepair.id).empty()) return found;
   }
-  findings::Findings found = {kMetaRescue.at(
+  found.push_back(kMetaRescue.at(
       group.domain,
       fmt::format("The meta group has lost {} of its {} peers, and its quorum.{}",
                   group.lost.size(),
                   group.size(),
                   describe_streams_without_quorum(input)),
       fmt::format("Start enough of them if you can. Otherwise make sure that {} cannot come back.",
-                  base::first_few(labels_of(group.lost), kMaxNamesOfRescue)))};
+                  base::first_few(labels_of(group.lost), kMaxNamesOfRescue))));
   for (const auto& name : labels_of(group.lost))
     found.push_back(kOnlyReplicaOnPeer.at(
         name,

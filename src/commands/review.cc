@@ -463,6 +463,7 @@ bool Review::has_error() const {
 Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished) {
+  operation_for(playbook.name).wait_before_review(session);
   const auto now = poll_between_elections(session);
   platform::invalidate_cached_facts();
   const platform::FactCacheScope cached_facts;

@@ -7,6 +7,7 @@
 #include "cluster/data_loss.h"
 #include "cluster/dead_letters.h"
 #include "cluster/flow_tracker.h"
+#include "cluster/io/orphaned_streams.h"
 #include "cluster/restart_risks.h"
 #include "playbook/playbook.h"
 #include "playbook/turn.h"
@@ -172,6 +173,37 @@ bool has_verified_data(const RunState& state) {
          });
 }
 
+// The baseline has neither the streams that existed only on a removed peer, nor those without a leader.
+void add_streams_of_removed_peers(Comparison& verdict,
+                                  const RunState& state,
+                                  const cluster::JetStreamBaseline& start,
+                                  const cluster::JetStreamBaseline& end) {
+  std::set<std::string> lost;
+  for (const auto& finding : findings::with_id(state.findings, cluster::kStreamLost.id))
+    lost.insert(finding.subject);
+  std::vector<std::string> unverified;
+  for (const auto& [key, now] : end.streams) {
+    if (start.streams.contains(key)) continue;
+    ++verdict.streams;
+    const auto path = cluster::path_of(key);
+    if (lost.erase(path) == 0 && now.last_seq > 0 &&
+        state.accepted.covers(cluster::kStreamUnhealthy.id, path)) {
+      unverified.push_back("stream " + key + describe_acceptance(&cluster::kStreamUnhealthy));
+      continue;
+    }
+    verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
+    verdict.lost.insert(path);
+  }
+  for (const auto& path : lost) {
+    ++verdict.streams;
+    // The summary shows only the first difference.
+    verdict.differences.insert(verdict.differences.begin(),
+                               "stream " + path + " was lost with its server");
+    verdict.lost.insert(path);
+  }
+  verdict.differences.append_range(unverified);
+}
+
 Comparison compare_data(const RunState& state,
                         const cluster::JetStreamBaseline& start,
                         const cluster::JetStreamBaseline& end) {
@@ -205,16 +237,8 @@ Comparison compare_data(const RunState& state,
     }
   }
 
-  // Streams that existed only on a removed peer are missing from the baseline.
-  for (const auto& [key, now] : end.streams) {
-    if (start.streams.contains(key) ||
-        !playbook::has_effect(state.steps, playbook::Effect::removes_peers))
-      continue;
-    ++verdict.streams;
-    verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
-    verdict.lost.insert(cluster::path_of(key));
-  }
-
+  if (playbook::has_effect(state.steps, playbook::Effect::removes_peers))
+    add_streams_of_removed_peers(verdict, state, start, end);
   compare_consumers(verdict, state, start, end);
   if (!verdict.unchecked.empty())
     verdict.differences.push_back("offline or out of reach, and not checked: " +

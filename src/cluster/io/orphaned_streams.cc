@@ -8,6 +8,13 @@
 
 namespace cluster {
 
+const findings::Kind kStreamLost(
+    {.id = "stream-lost",
+     .severity = findings::Severity::note,
+     .why = "Its messages were only on a server that has been removed.",
+     .explanation = "The servers may create the stream again, empty. If natsctl knows a backup "
+                    "that has it, the summary prints the command that restores it."});
+
 namespace {
 
 using Streams = std::map<std::string, std::set<std::string>>;  // with their consumers

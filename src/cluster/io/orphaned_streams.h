@@ -2,8 +2,11 @@
 #pragma once
 
 #include "cluster/io/poller.h"
+#include "findings/finding.h"
 
 namespace cluster {
+
+extern const findings::Kind kStreamLost;  // subject: the path of a stream
 
 struct OrphanedStreams {
   std::vector<std::string> names;  // paths; without the account if that is unknown

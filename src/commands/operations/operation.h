@@ -48,6 +48,9 @@ class Operation {
     return run::kSuccess;
   }
 
+  // Waits for a change that is certain to come, and that decides what the operation has to do.
+  virtual void wait_before_review(const Session&) const {}
+
   // Collects additional cluster state that this operation needs. Adds the data needed for planning
   // to the ClusterView, and the data shown at the confirmation prompt to the Review.
   virtual void examine(const Session&, Review&, plan::ClusterView&) const {}

@@ -5,6 +5,8 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "base/wait.h"
+#include "base/without_repeats.h"
 #include "checks/check_rescue.h"
 #include "checks/jetstream_checks.h"
 #include "cluster/damage.h"
@@ -13,6 +15,7 @@
 #include "commands/operations/operation.h"
 #include "net/dialer.h"
 #include "net/port_check.h"
+#include "output/console.h"
 #include "output/overview.h"
 
 #include <algorithm>
@@ -51,6 +54,29 @@ base::Result<void> check_stopped(const std::vector<plan::Node>& peers) {
 class Repair final : public Operation {
  public:
   OtherRun other_run() const override { return OtherRun::leaves_paused; }
+
+  // A meta leader that has lost its majority steps down within 20 s. Until then it seems able to remove
+  // peers. Source: nats-server server/raft.go, lostQuorumInterval and lostQuorumCheck.
+  void wait_before_review(const Session& session) const override {
+    const auto& peers = session.source.repair.peers;
+    const auto needs_peers = [&](const auto& node) {
+      const auto* meta = cluster::led_meta_group(node.second);
+      return meta != nullptr &&
+             2 * std::ranges::count_if(meta->replicas,
+                                       [&](const auto& peer) {
+                                         return std::ranges::any_of(peers, [&](const auto& name) {
+                                           return cluster::is_peer(peer, name);
+                                         });
+                                       }) >=
+                 meta->cluster_size;
+    };
+    if (peers.empty()) return;
+    const base::ProgressScope progress(base::without_repeats(output::print_error));
+    // If the peers are running, the checks say so.
+    static_cast<void>(base::wait_until(
+        {"waiting for the meta leader to notice that it has no quorum", std::chrono::seconds(30)},
+        [&] { return std::ranges::none_of(session.poller->fetch().nodes, needs_peers); }));
+  }
 
   std::vector<std::string> departing(const PlanSource& source) const override {
     return source.repair.peers;

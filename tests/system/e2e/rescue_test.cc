@@ -99,11 +99,46 @@ TEST_SUITE("repair: lost peers") {
     CHECK(refused.exit_code == run::kRefused);
     CHECK(cluster.meta_group()["quorum_needed"].integer() == 2);
 
-    const auto rescued = cluster.remove("B,D", "meta-rescue,only-replica-on-peer,stream-unhealthy");
+    CHECK_MESSAGE(refused.has("risk  peer-may-be-frozen"), refused.text);
+    const auto rescued = cluster.remove(
+        "B,D", "meta-rescue,only-replica-on-peer,stream-unhealthy,peer-may-be-frozen");
     REQUIRE_MESSAGE(rescued.exit_code == 0, rescued.text);
     CHECK(cluster.meta_group()["leader"].text() == "A");
     CHECK_FALSE(cluster.meta_group()["rescue"].boolean());
     cluster.check_serves_orders();
+  }
+
+  TEST_CASE("slow: a rescue begins at once, and tells lost streams from those without a leader") {
+    LossyCluster cluster("2.15", {"A", "B", "D"});
+    auto& testbed = cluster.testbed;
+    // A stream goes to the server with the most room, so the two are on different ones.
+    for (const auto* name : {"FIRST", "SECOND"})
+      cluster.client->make_stream(name, 1, R"({"max_bytes": 1000000000})");
+    const bool is_first_on_a = cluster.client->api("STREAM.INFO.FIRST")["cluster"]["leader"] == "A";
+    const std::string lost = is_first_on_a ? "SECOND" : "FIRST";
+    REQUIRE(cluster.client->publish(lost + ".new"));
+    const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+    REQUIRE(testbed.natsctl({"backup", url, "--dir", testbed.path("backups")}).exit_code == 0);
+    support::eventually("A leads the meta group", [&] {
+      if (cluster.meta_group()["leader"].text() == "A") return true;
+      testbed.natsctl({"request",
+                       "-s",
+                       fmt::format("sys:sesame@127.0.0.1:{}", testbed.client_port("A")),
+                       "$JS.API.META.LEADER.STEPDOWN",
+                       ""});
+      return false;
+    });
+
+    e2e::kill_server(testbed, "B");
+    e2e::kill_server(testbed, "D");
+    const auto rescued = cluster.remove("B,D", "meta-rescue,only-replica-on-peer,stream-unhealthy");
+    CAPTURE(rescued.text);
+    REQUIRE(rescued.exit_code == 0);
+    CHECK(rescued.has("the meta quorum is lowered"));
+    const auto command = rescued.text.substr(rescued.text.rfind("--streams="));
+    CHECK(command.contains("APP/" + lost));
+    CHECK_FALSE(command.substr(0, command.find(' ')).contains("ORDERS"));
+    CHECK_FALSE(rescued.has("ORDERS was recreated"));
   }
 
   TEST_CASE("slow: a peer that runs, but is cut off, prevents the rescue") {
