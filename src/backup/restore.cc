@@ -112,7 +112,8 @@ class Restorer {
     base::Json closed(std::move(fields));
     closed.set("subjects", std::vector{"_natsctl.leftover." + stream.target().name});
     auto result = client.update_config(closed);
-    if (result) result = check_leftover(stream);
+    // On 2.15.4, the server that lost the upload awaits it again, and responds to nothing.
+    if (result || result.error().code == ErrorCode::timeout) result = check_leftover(stream);
     if (result) return {};
     const base::CleanupScope cleanup;
     if (const auto reopened = client.update_config(*config); !reopened)
