@@ -96,7 +96,9 @@ int AccountSession::open(const Settings& settings, const PlanSource& source) {
 bool AccountSession::add_access_node() {
   if (std::exchange(has_tried_node_, true) || !may_admit_access_node(*session_)) return false;
   const base::ProgressScope quiet([](const std::string&) {});
-  auto opened = open_session(session_->settings, session_->source);
+  auto source = session_->source;
+  source.needs_every_member = false;  // a backup matters most while a server is down
+  auto opened = open_session(session_->settings, source);
   if (!opened.session) return false;
   session_ = std::move(opened.session);
   const auto started = start_node();
@@ -128,6 +130,10 @@ base::Result<void> AccountSession::start_node() {
     output::print_error("adding a temporary node for access to the accounts; it takes no clients");
     lock_.emplace(std::move(lock));
     TRY(apply_outside_run(session, "add-temp-node"));
+  } else {
+    output::print_error(
+        "using the temporary node of another command; if that one was killed, remove the node "
+        "afterwards with natsctl remove-temp-node");
   }
 
   keep_alive_.emplace([temp = *plan.temp_node, clock = session.clock](const std::stop_token& stop) {

@@ -469,7 +469,8 @@ LoadedPlan discover_servers(const Settings& settings,
                   {"natsctl", "repair", "--remove-peer", base::join(missing, ",")}) +
               "."));
   }
-  if (!unplanned.empty() && source.purpose == discover::Purpose::change)
+  if (!unplanned.empty() && source.purpose == discover::Purpose::change &&
+      source.needs_every_member)
     return {.exit_code = print_verdict(settings, unplanned, {})};
 
   discovered->plan.release.via = release->via;

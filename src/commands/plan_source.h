@@ -55,6 +55,7 @@ struct PlanSource {
 
   // The following fields are set internally, not from the command line.
   discover::Purpose purpose = discover::Purpose::change;
+  bool needs_every_member = true;  // otherwise, a discovered plan leaves out those that are down
   std::optional<run::HistoryEntry> undoes = {};  // the change that a rollback undoes
   std::optional<plan::Plan> of_run = {};         // plan of the run to undo; bypasses plan loading
   std::shared_ptr<Target> target = {};           // of that run

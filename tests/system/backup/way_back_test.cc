@@ -81,6 +81,14 @@ TEST_SUITE("backup: way back") {
         succeed({"repair", "--yes", testbed.before(), "--good", "ORDERS=B"}).text);
   }
 
+  TEST_CASE_FIXTURE(ClusterWithOrders, "slow: a backup by URL works while a server is down") {
+    start(3);
+    ::kill(testbed.pid_of("D"), SIGKILL);
+    const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+    const auto result = testbed.natsctl({"backup", url, "--dir", testbed.path("backups")});
+    CHECK_MESSAGE(result.has("backed up and verified 1 stream"), result.text);
+  }
+
   TEST_CASE_FIXTURE(ClusterWithOrders, "a stream that is lost with its server gets a command") {
     start(1);
     succeed({"backup", testbed.before(), "--dir", testbed.path("backups")});
