@@ -2,6 +2,7 @@
 #include "config/server_settings.h"
 
 #include "base/text.h"
+#include "config/access.h"
 #include "config/key_paths.h"
 #include "nats/protocol.h"
 #include "nats/url.h"
@@ -97,8 +98,11 @@ void add_access(Settings& settings, const ServerConfig& config) {
   const auto tls = config.tls(Listener::clients);
   settings["tls"] = on_or_off(tls && !value_at(config.tree(), "allow_non_tls").as_boolean());
   settings["tls.verify"] = on_or_off(tls && tls->verifies);
+  // If the system account is the only one, the server generates a user for the global account.
   if (const auto auth_settings = config.client_auth())
-    settings["authorization"] = on_or_off(auth_settings->needed);
+    settings["authorization"] =
+        on_or_off(auth_settings->needed ||
+                  (is_open(config) && config.accounts() == std::vector{config.system_account()}));
   if (config.is_operator_mode()) return;
   const bool has_none = value_at(config.tree(), "no_system_account").as_boolean() &&
                         !has_key(config.tree(), "system_account");

@@ -222,6 +222,14 @@ TEST_CASE("since 2.11, rewriting a config with the same content does not count a
   pair.refuses("config-edited");
 }
 
+TEST_CASE("a system account without users is no change of the authentication") {
+  for (const auto* series : {"2.10", "newest"}) {
+    const RunningPair pair("accounts { SYS {} }\nsystem_account: SYS\n", series);
+    pair.testbed.up();
+    pair.passes();
+  }
+}
+
 TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
   const support::Authority root;
   const support::Authority intermediate(&root);
