@@ -86,6 +86,13 @@ bool is_needed_for(const Restarts& restarts,
   return false;
 }
 
+Credentials read_credentials_offline(const std::vector<CredentialSource>& servers) {
+  Credentials found;
+  for (const auto& server : servers)
+    found.all.append_range(read_next_certificates(server).all);
+  return found;
+}
+
 std::string remedy_for(const Credential& credential) {
   if (credential.use == Use::account) return "Renew the account JWT, and push it to the servers.";
   return "Renew the file unless that is done, and run `natsctl reload`.";
@@ -162,8 +169,10 @@ findings::Findings check_expiry(const Input& input) {
                        input.executors.at(node.name).get()});
   }
 
-  auto [credentials, found] =
-      fetch_credentials(servers, *input.poller, is_first_check ? Accounts::all : Accounts::system);
+  const auto accounts = is_first_check ? Accounts::all : Accounts::system;
+  auto [credentials, found] = input.poller != nullptr
+                                  ? fetch_credentials(servers, *input.poller, accounts)
+                                  : read_credentials_offline(servers);
   // A reload replaces what the servers have loaded, and is the cure (I39). Only a restart that comes
   // with it needs the old route certificates.
   std::erase_if(credentials, [&](const Credential& one) {

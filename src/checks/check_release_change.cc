@@ -113,7 +113,7 @@ findings::Findings check_release_change(const Input& input) {
         "The server runs {}, but the plan specifies {}.", sample->varz->version, planned);
     if (input.release_change == ReleaseChange::none) {
       if (restarts_with_release(input, *node)) {
-        if (is_downgrade && !is_half_done && !takes_over)
+        if (is_downgrade && (input.is_proposal || (!is_half_done && !takes_over)))
           found.push_back(
               kDowngrade.at(node->name,
                             fmt::format("The server runs {}, but the Pod template has {}.",

@@ -113,7 +113,7 @@ const std::vector<Check>& check_table() {
        files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_expiry,
-       live_cluster,
+       files,
        {before_run, before_reload, before_node, before_rollback, before_recovery_restart}},
       {check_route_credentials,
        files,

@@ -54,6 +54,9 @@ bool shows_credentials(const nats::Varz& varz);
 // that no file has, and that /varz does not show to be valid for long.
 Credentials fetch_certificates(const CredentialSource& server, const cluster::Poller& poller);
 
+// Reads only the files, and sends no request.
+Credentials read_next_certificates(const CredentialSource& server);
+
 enum class Accounts { system, all };
 
 // Sends one request for each account that a server has loaded, for at most a few seconds.

@@ -175,6 +175,10 @@ bool shows_credentials(const nats::Varz& varz) {
          !varz.trusted_operators_claim.empty();
 }
 
+Credentials read_next_certificates(const CredentialSource& server) {
+  return CertificateReader(server).read({});
+}
+
 Credentials fetch_certificates(const CredentialSource& server, const cluster::Poller& poller) {
   auto varz = server.varz->to_json();
   // A sample omits the expiry dates.

@@ -76,7 +76,7 @@ class ProposedPod final : public platform::Executor {
   base::Result<void> remove_file(const plan::fs::path&) override { return absent(); }
 
  private:
-  static base::Error absent() { return {base::ErrorCode::refused, "the Pod does not exist yet"}; }
+  static base::Error absent() { return {base::ErrorCode::refused, "manifests do not show it"}; }
 
   std::string read_output(int) override { return {}; }
 

@@ -37,11 +37,9 @@ const findings::Kind kChangeNotApplied(
      .why =
          "Each server would get the change whenever its Pod next restarts, perhaps months later.",
      .explanation = "Kubernetes restarts Pods only if their template changes. The chart's reloader "
-                    "signals the "
-                    "servers if a mounted file changes, but a server rejects the whole reload if "
-                    "one setting needs "
-                    "a restart. Accept this risk if you run `natsctl restart` or `natsctl reload` "
-                    "afterwards."});
+                    "signals the servers if a mounted file changes, but a server rejects the whole "
+                    "reload if one setting needs a restart. Accept this risk if you run `natsctl "
+                    "restart` or `natsctl reload` afterwards."});
 
 const findings::Kind kImageVersionUnknown(
     {.id = "image-version-unknown",
@@ -261,10 +259,13 @@ class Reviewer {
 
   void choose_release() {
     auto& plan = review_.plan;
-    std::string running;
+    std::string running;  // of the last Pod, which an upgrade in stages reaches first
+    bool is_mixed = false;
     for (const auto& server : servers_) {
-      if (const auto* sample = change_.now.find(server.node.name); sample && sample->varz)
-        running = sample->varz->version;
+      const auto* sample = change_.now.find(server.node.name);
+      if (sample == nullptr || !sample->varz) continue;
+      is_mixed |= !running.empty() && running != sample->varz->version;
+      running = sample->varz->version;
     }
     const auto& image = next_.set.image;
     const auto tagged = plan::version_of_image(image);
@@ -279,7 +280,8 @@ class Reviewer {
                : findings::kNotChecked.at(image, "The image was not pulled or started.")});
     }
     if (version.empty() || review_.effect < Effect::restart) version = running;
-    if (version != running) require(Effect::upgrade);
+    if (version != running || (is_mixed && review_.effect == Effect::restart))
+      require(Effect::upgrade);
     plan.release = {.version = version,
                     .binary = plan.release.binary,
                     .sha256 = plan.release.sha256,
@@ -308,8 +310,7 @@ class Reviewer {
                     "The change needs a restart{}, but the Pod template stays the same.",
                     restart_reasons_.empty() ? "" : " for " + base::first_few(restart_reasons_, 3)),
           "Change the Pod template too, as the chart's podTemplate.configChecksumAnnotation does "
-          "for a "
-          "config, or restart the servers with natsctl afterwards.")});
+          "for a config, or restart the servers with natsctl afterwards.")});
     }
   }
 

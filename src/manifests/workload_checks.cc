@@ -275,9 +275,19 @@ findings::Findings check_replicas(const Workload& current,
 
   findings::Findings found;
   const auto others = std::ssize(plan.nodes) - current.set.replicas;
+  const auto is_leaving = [&](const plan::Node& node) {
+    const auto& pod = node.executor.pod;
+    return platform::stateful_set_of(pod) == current.set.name && !next.set.has_pod(pod);
+  };
+  bool loses_other_replica = false;  // of a stream that would still fit
   for (const auto& [key, group] : cluster::raft_groups(now)) {
-    if (!group.consumer.empty() || group.expected_replicas() <= count + std::max(others, 0L))
+    if (!group.consumer.empty()) continue;
+    if (group.expected_replicas() <= count + std::max(others, 0L)) {
+      loses_other_replica |= std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
+        return is_leaving(node) && group.replica_on(node.name) != nullptr;
+      });
       continue;
+    }
     found.push_back(kTooFewReplicas.at(
         group.path(),
         fmt::format("The stream has {} replicas, but the StatefulSet would have {}.",
@@ -285,22 +295,22 @@ findings::Findings check_replicas(const Workload& current,
                     base::count_of(static_cast<std::size_t>(count), "Pod")),
         "Keep the Pods, or first lower the stream's replica count."));
   }
-  if (!found.empty()) return found;
+  if (!found.empty() && !loses_other_replica) return found;
 
   std::vector<std::string> leaving;
   std::vector<std::string> holders;
   bool has_peers = false;
   for (const auto& node : plan.nodes) {
+    if (!is_leaving(node)) continue;
     const auto& pod = node.executor.pod;
-    if (platform::stateful_set_of(pod) != current.set.name || next.set.has_pod(pod)) continue;
     leaving.push_back(pod);
     const auto* sample = now.find(node.name);
     if (sample == nullptr || !sample->jetstream) continue;
     has_peers = true;
     if (sample->jetstream->jsz.streams > 0) holders.push_back(pod);
   }
-  if (!holders.empty()) return {refuse_scale_down(current.set, holders, leaving)};
-  if (!has_peers) return {};
+  if (!holders.empty()) found.push_back(refuse_scale_down(current.set, holders, leaving));
+  if (!found.empty() || !has_peers) return found;
   return {kScaleDownLeavesPeers.at(
       {},
       fmt::format("The change removes {} from a JetStream cluster.", base::first_few(leaving, 3)),

@@ -106,6 +106,8 @@ struct Release {
   Access access = Access::all;
   std::vector<std::string> pods = {"bus-0", "bus-1", "bus-2"};
   std::vector<support::FakeStream> streams = {{.copies = pods, .leader = "bus-0"}};
+  std::map<std::string, std::string> versions = {};  // of the Pods that do not run 2.14.5
+  std::optional<base::WallTime> time = {};           // of the servers
 
   manifests::Review review(const Edits& edits, const std::string& more = {}) const {
     const auto stored = parse(manifests + "---\n" + secrets);
@@ -118,7 +120,9 @@ struct Release {
       node.executor.pod = node.name;
       node.executor.container = "nats";
       node.config = "/conf/bus.conf";
-      cluster.change(node.name, [](support::FakeServer& server) { server.version = "2.14.5"; });
+      cluster.change(node.name, [&](support::FakeServer& server) {
+        server.version = versions.contains(node.name) ? versions.at(node.name) : "2.14.5";
+      });
       auto setup = manifests::read_server_setup(current, node, nullptr);
       current.password_origins = setup.password_origins;
       if (access != Access::snapshot) continue;
@@ -170,6 +174,7 @@ struct Release {
       varz.cluster.urls.clear();
       varz.http_port = 0;
       varz.auth_required = true;
+      varz.now = time.value_or(varz.now);
       varz.max_payload = 1 << 20;
       varz.mem = 50 << 20;
       varz.ping_interval = std::chrono::minutes(2);

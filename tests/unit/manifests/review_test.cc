@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "tests/support/certificates.h"
 #include "tests/unit/manifests/release_fixture.h"
 
 using namespace release_fixture;  // NOLINT(google-build-using-namespace)
@@ -88,6 +90,44 @@ TEST_CASE("a harmful change is found, whatever natsctl may read") {
       {{{"/conf/bus.conf", "/conf/typo.conf"}}, "restart by kubernetes: config-rejected"},
       {{{"duration: 30s", "duration: 40s"}}, "restart by nobody: change-not-applied"},
   });
+}
+
+TEST_CASE("during an upgrade in stages, each Pod is compared with the image") {
+  check_cases({.versions = {{"bus-2", "2.14.11"}}},
+              {{{kMoreCpu}, "upgrade by kubernetes: downgrade"}});
+  CHECK(Release{.versions = {{"bus-0", "2.14.4"}}}.review({kMoreCpu}).effect ==
+        manifests::Effect::upgrade);
+}
+
+TEST_CASE("an expired certificate in the manifests is a risk, and a renewed one is not") {
+  const support::Authority authority;
+  const auto secret_valid_for = [&](std::chrono::seconds validity) {
+    const auto issued = authority.issue("leaf", "server");
+    authority.shorten(issued, validity);
+    return fmt::format("{}  leaf.pem: {}\n  leaf.key: {}\n",
+                       kSecret,
+                       base::Json(base::read_or_empty(issued.cert)).dump(),
+                       base::Json(base::read_or_empty(issued.key)).dump());
+  };
+  const Edits tls = {{"max_payload: 1MB",
+                      "max_payload: 1MB\n    leafnodes { tls { cert_file: /conf/logins/leaf.pem, "
+                      "key_file: /conf/logins/leaf.key } }"}};
+  const Release release{.manifests = edited(Release().manifests, tls),
+                        .secrets = secret_valid_for(std::chrono::days(60)),
+                        .time = base::wall_now() + std::chrono::hours(1)};
+  CHECK(verdict(release.review({}, secret_valid_for(std::chrono::days(90)))) ==
+        "reload by reloader");
+  CHECK(verdict(release.review({}, secret_valid_for(std::chrono::minutes(1)))) ==
+        "reload by reloader: certificate-invalid");
+}
+
+TEST_CASE("a scale-down names the streams that fit, but would lose a replica") {
+  Release release;
+  release.streams.push_back(
+      {.name = "LOGS", .copies = {"bus-2"}, .leader = "bus-2", .replicas = 1});
+  check_cases(release,
+              {{{{"replicas: 3", "replicas: 2"}},
+                "nothing by nobody: scale-down-loses-streams, too-few-replicas"}});
 }
 
 TEST_CASE("the controller reloads for a checksum, and takes its risks from annotations") {
