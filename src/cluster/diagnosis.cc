@@ -232,6 +232,12 @@ Diagnosis diagnose_responding(const Sample& sample,
             Health::recovering,
             describe_store_recovery(sample, now),
             "Wait for it. A restart would begin the recovery again."};
+  if (inspection.last_exit)
+    return {node,
+            Health::unhealthy,
+            node + " has just been stopped and started again inside its Pod",
+            "Kubernetes does that when a liveness or startup probe fails, and will do it again. "
+            "Look for the cause in the Pod's Events."};
   const auto& health = *sample.healthz;
   const bool is_cut_off = is_isolated(sample, now);
   if (cause_of(health) == HealthzCause::not_ready ||

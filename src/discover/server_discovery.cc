@@ -350,7 +350,10 @@ class ClusterSearch {
     }
     if (!client_urls.empty()) add_by_client_urls(client_urls);
 
-    if (servers().empty()) errors.keep(unanswered_.result());
+    if (const auto silent = unanswered_.result(); servers().empty() && !silent) {
+      errors.keep(silent);
+      if (host_errors_.size() < search_.hosts.size()) errors.keep<void>(no_running_server_error());
+    }
     if (const auto all = unanswered_.result(); !all) found_.obstacles.push_back(all.error().what);
     TRY(errors.result());
     if (!servers().empty()) return {};
@@ -695,6 +698,7 @@ class ClusterSearch {
   Error no_running_server_error() const {
     if (down_.empty() && !of_other_users_.empty()) return ambiguous_user_error();
     auto places = search_.hosts;
+    std::erase_if(places, [&](const auto& host) { return host_errors_.contains(host); });
     for (const auto& candidate : down_)
       places.push_back(candidate.name);
     auto what =

@@ -7,6 +7,22 @@
 
 namespace cluster {
 
+namespace {
+
+// A Pod that was replaced has no earlier exit. Within one Pod, a server that has neither crashed nor been
+// evicted was stopped by the kubelet or by a signal.
+std::optional<platform::ServerExit> find_stop_by_probe(const Sample& sample,
+                                                       platform::Executor& executor) {
+  constexpr auto kMaxProbeCycle = std::chrono::minutes(3);  // the official chart's takes 2m20s
+  if (sample.varz->now - sample.varz->start > kMaxProbeCycle) return std::nullopt;
+  const auto exit = executor.find_exit({});
+  if (!exit || exit->cause != platform::ExitCause::unknown || exit->status.empty())
+    return std::nullopt;
+  return *exit;
+}
+
+}  // namespace
+
 Inspection inspect_process(const plan::Node& node,
                            const Snapshot& now,
                            platform::Executor& executor) {
@@ -34,7 +50,10 @@ Inspection inspect_server(const plan::Node& node,
                           platform::Executor& executor) {
   auto inspection = inspect_process(node, now, executor);
   const auto* sample = now.find(node.name);
-  if (sample == nullptr || !sample->varz || !sample->varz->tls_required) return inspection;
+  if (sample == nullptr || !sample->varz) return inspection;
+  if (platform::uses_pod_template(node))
+    inspection.last_exit = find_stop_by_probe(*sample, executor);
+  if (!sample->varz->tls_required) return inspection;
 
   const auto served = net::served_client_tls(net::client_address(node));
   if (served && !served->certificate.is_current)

@@ -257,6 +257,23 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(other.exit_code == 0, other.text);
   }
 
+  TEST_CASE("status names a Pod that its liveness probe restarts, but not a new one") {
+    const Cluster cluster;
+    const Words status = {"status", "--statefulset", "nats"};
+    const auto* symptom = "started again inside its Pod";
+    const auto healthy = cluster.natsctl(status);
+    CHECK_MESSAGE(healthy.exit_code == 0, healthy.text);
+
+    const auto* patch =
+        R"([{"op":"add","path":"/spec/template/spec/containers/0/livenessProbe","value":)"
+        R"({"tcpSocket":{"port":1},"initialDelaySeconds":20,"failureThreshold":1}}])";
+    cluster.lab.kubectl({"patch", "statefulset", "nats", "--type=json", "-p", patch});
+    support::eventually(
+        "status names the probe",
+        [&] { return cluster.natsctl(status).has(symptom); },
+        std::chrono::minutes(4));
+  }
+
   TEST_CASE("a StatefulSet is upgraded in stages, and neither evictions nor Helm change a Pod") {
     const Cluster cluster;
     const auto upgrade_only = [&](const std::string& pods) {
