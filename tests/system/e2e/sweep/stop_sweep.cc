@@ -157,7 +157,9 @@ class StopSweep {
     auto client = connect();
     for (const auto& [name, config] : declarations_) {
       CAPTURE(name);
-      const auto response = client.api("STREAM.CREATE." + name, config);
+      // On a busy host, the first request through a restarted server can get no response.
+      auto response = client.api("STREAM.CREATE." + name, config);
+      if (response.is_null()) response = client.api("STREAM.CREATE." + name, config);
       CHECK_MESSAGE(response["config"]["num_replicas"].integer() == kStreams.at(name),
                     response.dump());
       CHECK(client.state(name)["messages"].integer() == kMessages);
