@@ -69,6 +69,15 @@ std::string describe_acceptance(const findings::Kind* risk) {
   return risk ? " was not verified because " + risk->id + " was accepted" : "";
 }
 
+// Some releases renew the time of creation when an application declares its stream again. A message from
+// before the run shows that it is still the same. Source: seen with 2.10.29.
+bool is_recreated(const cluster::StreamBaseline& now, const cluster::JetStreamBaseline& start) {
+  const auto is_earlier = [&](base::WallTime time) {
+    return time != base::WallTime() && time <= start.taken;
+  };
+  return now.created > start.taken && !is_earlier(now.first_time) && !is_earlier(now.last_time);
+}
+
 // Describes what the stream has lost, as text to append to its name. Empty if nothing is missing.
 std::string find_stream_loss(const std::string& key,
                              const cluster::JetStreamBaseline& start,
@@ -77,7 +86,7 @@ std::string find_stream_loss(const std::string& key,
   if (at == end.streams.end()) return " no longer exists";
   const auto& before = start.streams.at(key);
   const auto& now = at->second;
-  if (now.created > start.taken) return " was recreated";
+  if (is_recreated(now, start)) return " was recreated";
   if (now.last_seq < before.last_seq)
     return fmt::format(": last sequence was {}, now {}", before.last_seq, now.last_seq);
   if (now.removed > 0)
@@ -218,7 +227,7 @@ Comparison compare_data(const RunState& state,
     if (const auto now = end.streams.find(key); now != end.streams.end()) {
       verdict.messages_after += now->second.messages;
       if (now->second.messages < before.messages) verdict.has_smaller_stream = true;
-      if (now->second.created <= start.taken) ++verdict.remaining_streams;
+      if (!is_recreated(now->second, start)) ++verdict.remaining_streams;
     }
     auto difference = find_stream_loss(key, start, end);
     if (!difference.empty()) verdict.lost.insert(cluster::path_of(key));

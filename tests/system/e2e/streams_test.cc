@@ -355,6 +355,18 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.client->leader("MEMORY") == server);
   }
 
+  TEST_CASE("a stream that is declared again during a run has not been recreated") {
+    Shop shop("2.10", "2.10");
+    shop.add_stream("FILE", 1);
+    const auto config = shop.info("FILE")["config"];
+    shop.kill("before step_started cluster/verify", shop.restart());
+    support::eventually("the stream is declared", [&] {
+      return shop.client->api("STREAM.CREATE.FILE", config)["config"].is_object();
+    });
+    const auto resumed = shop.expect(0, {"resume"});
+    CHECK_MESSAGE(resumed.has("1 of 1 stream is complete"), resumed.text);
+  }
+
   TEST_CASE("a scaled-up mirror keeps receiving, and a stream with a source is not scaled up") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORIGIN", 3);
