@@ -207,9 +207,20 @@ int resume_cluster(const Settings& settings, const PlanSource& cluster, ControlO
   source.playbook = record.playbook;
   source.only = select_planned_members(found, *change);
   found.session.reset();  // stops its polling
-  return upgrade_cluster(settings,
-                         {.source = source, .yes = options.yes, .run_options = options.run_options})
-      .exit_code;
+  const int exit_code =
+      upgrade_cluster(settings,
+                      {.source = source, .yes = options.yes, .run_options = options.run_options})
+          .exit_code;
+  if (exit_code != run::kSuccess || record.final_release.empty()) return exit_code;
+  // No history confirms that version, so the operator has to name it.
+  auto command = settings.cluster_arguments;
+  command.insert(command.begin(), {"upgrade", "--to", record.final_release});
+  return output::fail(settings.output,
+                      run::Reason::hop_refused,
+                      fmt::format("to continue, run:\n  {}\n{} was only a hop on the way to {}",
+                                  run::command_line(settings.state_dir_option(), command),
+                                  record.release,
+                                  record.final_release));
 }
 
 int stop_cluster_run(const Settings& settings,

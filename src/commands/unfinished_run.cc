@@ -171,12 +171,16 @@ std::string how_to_continue(const run::RunRecord& record) {
     text += " An older natsctl started it, and did not record whether it is being rolled back.";
   // The record is untrusted, so only a valid version becomes part of the command.
   const bool is_downgrade = record.playbook == "downgrade";
-  const auto command = (is_downgrade || record.playbook == playbook::kUpgrade) &&
-                               nats::Version::parse(record.release)
-                           ? fmt::format("run natsctl {} --to {} for this cluster",
-                                         is_downgrade ? "rollback" : "upgrade",
-                                         record.release)
-                           : "repeat the " + record.playbook + " with the same options";
+  const auto command =
+      (is_downgrade || record.playbook == playbook::kUpgrade) &&
+              nats::Version::parse(record.release)
+          ? fmt::format("run natsctl {} --to {} for this cluster",
+                        is_downgrade ? "rollback" : "upgrade",
+                        record.final_release.empty() ? record.release : record.final_release)
+          : "repeat the " + record.playbook + " with the same options";
+  // A run that has ended, and cannot be resumed, leaves such a record too.
+  if (!record.is_under_way() && record.has_leftovers())
+    return fmt::format("To complete the change, {}.", command);
   return fmt::format("{} To complete the original change from any machine, {}.", text, command);
 }
 

@@ -28,7 +28,9 @@ base::Result<Direction> parse_direction(const Json& json) {
 }
 
 std::string describe_goal(const RunRecord& record) {
-  if (!record.is_rolling_back()) return "target " + record.release;
+  if (!record.is_rolling_back())
+    return "target " + record.release +
+           (record.final_release.empty() ? "" : " on the way to " + record.final_release);
   return "rollback to " +
          (record.previous_release.empty() ? "the previous config" : record.previous_release);
 }
@@ -66,6 +68,7 @@ Json to_json(const RunRecord& record) {
        {"undo", record.undo},
        {"scaled", actions::scaled_groups_to_json(scaled)},
        {"unlisted_groups", unlisted}});
+  if (!record.final_release.empty()) json.set("final_release", record.final_release);
   if (record.paused_run) json.set("paused_run", to_json(*record.paused_run));
   if (record.at_stop)
     json.set("at_stop",
@@ -81,6 +84,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
                    .started = started,
                    .playbook = json["playbook"].text(),
                    .release = json["release"].text(),
+                   .final_release = json["final_release"].text(),
                    .direction = direction,
                    .previous_release = json["previous_release"].text(),
                    .node_in_progress = json["node_in_progress"].text(),
@@ -94,6 +98,8 @@ base::Result<RunRecord> record_from_json(const Json& json) {
   // The version becomes part of a command that natsctl suggests.
   if (!record.previous_release.empty() && !nats::Version::parse(record.previous_release))
     return base::Error(base::ErrorCode::invalid, "the record has an invalid previous version");
+  if (!record.final_release.empty() && !nats::Version::parse(record.final_release))
+    return base::Error(base::ErrorCode::invalid, "the record has an invalid final version");
 
   for (const auto& [key, original] : record.scaled) {
     constexpr int kMaxReplicas = 5;

@@ -24,7 +24,7 @@
 namespace run {
 
 // The format of the document that holds the record (leases.h). Format 2 added the direction,
-// format 3 `at_stop`, and format 4 the request in the lease.
+// format 3 `at_stop`, and format 4 `final_release` and the request in the lease.
 inline constexpr std::int64_t kRecordFormat = 4;
 
 // Whether a run is making its change or undoing it. A record of format 1 does not say.
@@ -36,6 +36,7 @@ struct RunRecord {
   base::WallTime started = {};
   std::string playbook = {};
   std::string release = {};
+  std::string final_release = {};  // of its path, if more hops follow; only shown
   Direction direction = Direction::forward;
   std::string previous_release = {};  // the version that a rollback restores; empty for a config
   // The original server ID of each member that the run has started to change.

@@ -497,6 +497,8 @@ RunRecord record_of(const RunState& state) {
                    .undo = state.undo,
                    .scaled = state.scaled,
                    .unlisted_groups = earlier.unlisted_groups};
+  if (const auto& later = state.path.next_releases; !later.empty())
+    record.final_release = later.back();
   set_direction(record, state);
   if (state.paused_run) record.paused_run = std::make_shared<const RunRecord>(*state.paused_run);
 

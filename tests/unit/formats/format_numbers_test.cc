@@ -53,7 +53,8 @@ void check_keys(const std::string& format, const Keys& keys) {
 }
 
 run::RunRecord make_full_record() {
-  run::RunRecord record{.server_ids = {{"A", "ID"}}, .undo = {"remove-temp-node"}};
+  run::RunRecord record{
+      .final_release = "2.15.4", .server_ids = {{"A", "ID"}}, .undo = {"remove-temp-node"}};
   auto& scaled = record.scaled["APP/ORDERS"];
   scaled.replicas = 1;
   scaled.scaled_to = 3;
