@@ -10,6 +10,7 @@
 #include "cluster/damage.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/io/orphaned_streams.h"
+#include "cluster/lost_quorum.h"
 #include "cluster/offline_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
@@ -152,7 +153,10 @@ findings::Finding assess_data_loss(const Input& input, const cluster::MetaPeer& 
 
 findings::Findings check_access_for_removal(const Input& input,
                                             const playbook::RepairOptions& options) {
-  if (options.peers.empty() || input.poller->system() || has_temp_node_access(input)) return {};
+  const auto is_named = [&](const auto& gone) { return is_to_be_removed(options, gone); };
+  if (std::ranges::none_of(cluster::find_absent_peers(input.now), is_named) ||
+      input.poller->system() || has_temp_node_access(input))
+    return {};
   return {
       kCannotRepair.at("",
                        "Only the system account can remove a peer, and natsctl has no access.",
