@@ -99,6 +99,8 @@ Diagnosis diagnose_silence(const std::string& node,
       "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.");
   if (inspection.is_pod)
     remedy = "Look for the cause in its log and its Events. Kubernetes keeps trying to start it.";
+  if (inspection.is_pod && exit && exit->cause == platform::ExitCause::unknown)
+    remedy = "Kubernetes stops a server that fails a liveness or startup probe. " + remedy;
   std::vector<std::string> peers;
   for (const auto& [name, other] : now.nodes)
     peers.push_back(name);
