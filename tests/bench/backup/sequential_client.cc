@@ -55,7 +55,11 @@ void restore_sequentially(backup_test::AccountClient& client, const fs::path& ro
     std::ifstream file(entry.path() / "stream.tar.s2", std::ios::binary);
     for (std::size_t size = 1; size > 0;) {
       size = static_cast<std::size_t>(file.read(chunk.data(), std::ssize(chunk)).gcount());
-      REQUIRE(client.connection().request(subject, {chunk.data(), size}, kPatience));
+      // The subscription of the receiving server may not have reached ours yet.
+      auto sent = client.connection().request(subject, {chunk.data(), size}, kPatience);
+      for (int attempt = 0; !sent && attempt < 1000; ++attempt)
+        sent = client.connection().request(subject, {chunk.data(), size}, kPatience);
+      REQUIRE(sent);
     }
   }
 }
