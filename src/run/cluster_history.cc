@@ -59,10 +59,12 @@ std::map<std::string, base::Error> for_each_history_store(
   return errors;
 }
 
+// `stored` is what the caller has read. The store is read again only if it has changed since.
 base::Result<void> change_history(platform::RecordStore& store,
+                                  platform::StoredRecord stored,
                                   const std::function<std::string(std::string)>& change) {
   for (int attempt = 0; attempt < kMaxHistorySwaps; ++attempt) {
-    const auto stored = TRY(store.read());
+    if (attempt > 0) stored = TRY(store.read());
     const auto text = change(stored.text);
     if (text == stored.text || TRY(store.replace(stored.revision, text))) return {};
   }
@@ -138,14 +140,15 @@ ChangeAnnotations annotate_for_copy(const HistoryCopy& copy,
 
 struct ReadHistory {
   ClusterHistory history;
-  std::map<std::string, base::Error> errors;  // by member
+  std::map<std::string, base::Error> errors;                // by member
+  std::map<std::string, platform::StoredRecord> documents;  // by store
 };
 
 ReadHistory read_history_copies(const plan::Plan& plan,
                                 platform::Executors& executors,
                                 const std::vector<std::string>& skipped) {
   std::mutex mutex;
-  std::map<std::string, std::string> documents;  // by store
+  std::map<std::string, platform::StoredRecord> documents;  // by store
   auto errors = for_each_history_store(
       plan,
       executors,
@@ -153,7 +156,7 @@ ReadHistory read_history_copies(const plan::Plan& plan,
       [&](const plan::Node&, platform::RecordStore& store) -> base::Result<void> {
         auto stored = TRY(store.read());
         const std::lock_guard lock(mutex);
-        documents[store.name()] = std::move(stored.text);
+        documents[store.name()] = std::move(stored);
         return {};
       });
 
@@ -168,7 +171,7 @@ ReadHistory read_history_copies(const plan::Plan& plan,
   }
   for (auto& [store, copy] : copies) {
     copy.is_readable = documents.contains(store);
-    for (const auto& [line, change] : parse_history(documents[store])) {
+    for (const auto& [line, change] : parse_history(documents[store].text)) {
       if (!change) {
         problems.insert(store + ": " + change.error().what);
         continue;
@@ -181,7 +184,7 @@ ReadHistory read_history_copies(const plan::Plan& plan,
   std::ranges::stable_sort(history.entries, {}, &HistoryEntry::updated);
   history.problems.assign(problems.begin(), problems.end());
   number_earlier_changes(history);
-  return {std::move(history), std::move(errors)};
+  return {std::move(history), std::move(errors), std::move(documents)};
 }
 
 }  // namespace
@@ -316,7 +319,7 @@ std::string with_history_entry(const std::string& document,
 }
 
 base::Result<ClusterHistory> read_history(const plan::Plan& plan, platform::Executors& executors) {
-  auto [history, errors] = read_history_copies(plan, executors, {});
+  auto [history, errors, documents] = read_history_copies(plan, executors, {});
   if (!errors.empty() && std::ranges::none_of(history.copies, &HistoryCopy::is_readable))
     return errors.begin()->second;
   return std::move(history);
@@ -352,14 +355,18 @@ std::map<std::string, base::Error> write_history(const plan::Plan& plan,
       skipped,
       [&](const plan::Node& node, platform::RecordStore& store) -> base::Result<void> {
         if (read.errors.contains(node.name)) return read.errors.at(node.name);
-        return change_history(store, std::bind_front(add_entries, *history.copy_of(node.name)));
+        return change_history(store,
+                              read.documents.at(store.name()),
+                              std::bind_front(add_entries, *history.copy_of(node.name)));
       });
 }
 
 base::Result<void> erase_history(platform::Executor& executor) {
   auto* store = executor.history();
   if (store == nullptr) return {};
-  return change_history(*store, [](const std::string&) { return std::string(); });
+  auto stored = TRY(store->read());
+  return change_history(
+      *store, std::move(stored), [](const std::string&) { return std::string(); });
 }
 
 }  // namespace run
