@@ -176,7 +176,7 @@ TEST_SUITE("e2e: stalled consumers") {
   }
 }
 
-TEST_CASE("an upgrade of three idle servers takes at most 92 commands on their hosts") {
+TEST_CASE("an upgrade of three idle servers takes at most 102 commands on their hosts") {
   e2e::TestbedOptions options;
   options.members = {"A", "B", "D"};
   const e2e::Testbed testbed(options);
@@ -194,7 +194,8 @@ TEST_CASE("an upgrade of three idle servers takes at most 92 commands on their h
                 [](const auto& line) { return line.find(" debug run sh ") == std::string::npos; });
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   CHECK(commands.size() > 30);
-  // 18 of the 92 write the run record. A slow run also renews its three leases, at most every 5 s.
+  // 18 of the 102 write the run record, and 9 renew the leases before a server's turn, to find a
+  // request from another machine. A slow run also renews its three leases, at most every 5 s.
   const auto writes = std::ranges::count_if(commands, [](const std::string& line) {
     return line.find(" run-record ") != std::string::npos &&
            line.find(" read ") == std::string::npos;
@@ -205,6 +206,6 @@ TEST_CASE("an upgrade of three idle servers takes at most 92 commands on their h
     return line.find(" history process ") != std::string::npos;
   });
   CHECK_MESSAGE(of_history <= 12, listing);
-  CHECK_MESSAGE(std::ssize(commands) - writes - of_history <= 62, listing);
-  CHECK_MESSAGE(writes <= 18 + 3 * (duration / std::chrono::seconds(5)), listing);
+  CHECK_MESSAGE(std::ssize(commands) - writes - of_history <= 63, listing);
+  CHECK_MESSAGE(writes <= 18 + 9 + 3 * (duration / std::chrono::seconds(5)), listing);
 }
