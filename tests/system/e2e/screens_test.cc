@@ -53,7 +53,7 @@ void check_width(const std::string& screen) {
 }  // namespace
 
 TEST_SUITE("e2e: screens") {
-  TEST_CASE("a JetStream upgrade shows a plan of at most 24 lines and a five-line summary") {
+  TEST_CASE("a JetStream upgrade shows a plan of at most 24 lines and a six-line summary") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.9");
@@ -84,7 +84,7 @@ TEST_SUITE("e2e: screens") {
     check_width(all);
     CHECK(all.find("started") == std::string::npos);
     const auto after = lines_of_screen(all.substr(all.rfind("\n\n")));
-    REQUIRE(after.size() == 5);
+    REQUIRE(after.size() == 6);
     CHECK(std::ranges::all_of(options.members, [&](const auto& node) {
       return after[0].find("✓ " + node) != std::string::npos;
     }));
@@ -92,7 +92,8 @@ TEST_SUITE("e2e: screens") {
         after[1].starts_with("demo runs " + options.to.version + " (was " + options.from.version));
     CHECK(after[2].ends_with("2 streams are complete"));
     CHECK(after[3].starts_with("Canary analysis: "));
-    CHECK(after[4].ends_with("report.html"));
+    CHECK(after[4].starts_with("Way back: "));
+    CHECK(after[5].ends_with("report.html"));
   }
 
   TEST_CASE("the demo balances its clients, loses no JetStream message, and keeps its reports") {
