@@ -310,8 +310,7 @@ std::string remedy_for_lost_quorum(const MetaGroup& group, bool has_unavailable)
   if (group.can_lower_quorum && group.available <= group.size / 2)
     return fmt::format(
         "It needs {} of its {} servers. Start the others. If they are permanently gone, name them "
-        "in "
-        "`natsctl repair --remove-peer`, which lowers the quorum.",
+        "in `natsctl repair --remove-peer`, which lowers the quorum.",
         group.size / 2 + 1,
         group.size);
   if (has_unavailable)

@@ -85,12 +85,6 @@ int send_to_other_machine(const UnfinishedRun& found, run::ControlRequest reques
   return run::kSuccess;
 }
 
-// A built-in playbook, whose run another machine can repeat from the version alone.
-bool changes_version(const run::RunRecord& record) {
-  return (record.playbook == playbook::kUpgrade || record.playbook == "downgrade") &&
-         nats::Version::parse(record.release);
-}
-
 int refuse_takeover(const Settings& settings, const run::RunRecord& record) {
   return output::fail(settings.output,
                       run::Reason::not_ready,

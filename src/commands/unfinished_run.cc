@@ -172,8 +172,7 @@ std::string how_to_continue(const run::RunRecord& record) {
   // The record is untrusted, so only a valid version becomes part of the command.
   const bool is_downgrade = record.playbook == "downgrade";
   const auto command =
-      (is_downgrade || record.playbook == playbook::kUpgrade) &&
-              nats::Version::parse(record.release)
+      changes_version(record)
           ? fmt::format("run natsctl {} --to {} for this cluster",
                         is_downgrade ? "rollback" : "upgrade",
                         record.final_release.empty() ? record.release : record.final_release)
@@ -311,6 +310,11 @@ std::vector<cluster::RemedyCommand> rollback_commands(const run::Leases::Status&
       record->previous_release.empty())
     return {};
   return {{"To finish the rollback", {"rollback"}}};
+}
+
+bool changes_version(const run::RunRecord& record) {
+  return (record.playbook == playbook::kUpgrade || record.playbook == "downgrade") &&
+         nats::Version::parse(record.release);
 }
 
 }  // namespace commands

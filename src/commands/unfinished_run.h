@@ -57,4 +57,8 @@ std::string describe_unfinished_run(const run::Leases::Status& status);
 // if there is no such rollback or a process is executing it. No I/O.
 std::vector<cluster::RemedyCommand> rollback_commands(const run::Leases::Status& status);
 
+// Returns whether the run is of a built-in playbook that another machine can repeat from the version
+// alone.
+bool changes_version(const run::RunRecord& record);
+
 }  // namespace commands
