@@ -109,8 +109,8 @@ file(WRITE ${CMAKE_BINARY_DIR}/generated/standard_library.cc "")
 add_library(standard_library STATIC ${CMAKE_BINARY_DIR}/generated/standard_library.cc)
 target_link_libraries(standard_library PUBLIC project_settings)
 set(STANDARD_HEADERS
-  <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <cstdint> <deque> <filesystem>
-  <fstream> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string>
+  <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <cstdint> <deque> <expected>
+  <filesystem> <fstream> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string>
   <string_view> <thread> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 if(CMAKE_BUILD_TYPE STREQUAL Dev)
   list(APPEND STANDARD_HEADERS <cmake/dev_templates.h>)
