@@ -7,6 +7,7 @@
 #include <array>
 #include <cmath>
 #include <ctime>
+#include <spanstream>
 
 #include <fmt/format.h>
 
@@ -153,27 +154,11 @@ std::string format_time(WallTime time) {
 }
 
 Result<WallTime> parse_time(std::string_view text) {
-  const std::string copy(text);
-  std::tm parts{};
-  const char* rest = strptime(copy.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  const auto invalid_value = [&] {
-    return Error(ErrorCode::invalid, fmt::format("'{}' is not an RFC 3339 time", text));
-  };
-  if (rest == nullptr) return invalid_value();
-
-  WallTime time = std::chrono::system_clock::from_time_t(timegm(&parts));
-  if (*rest == '.') {
-    std::int64_t scale = 100'000'000;
-    for (++rest; *rest >= '0' && *rest <= '9'; ++rest, scale /= 10)
-      time += nanoseconds((*rest - '0') * scale);
-  }
-
-  if (*rest == 'Z') return time;
-  std::tm zone{};
-  if ((*rest != '+' && *rest != '-') || strptime(rest + 1, "%H:%M", &zone) == nullptr)
-    return invalid_value();
-  const auto offset = std::chrono::hours(zone.tm_hour) + std::chrono::minutes(zone.tm_min);
-  return *rest == '+' ? time - offset : time + offset;
+  std::ispanstream in(text);
+  WallTime time;
+  std::chrono::from_stream(in, text.ends_with('Z') ? "%FT%TZ" : "%FT%T%Ez", time);
+  if (in && in.peek() == std::ispanstream::traits_type::eof()) return time;
+  return Error(ErrorCode::invalid, fmt::format("'{}' is not an RFC 3339 time", text));
 }
 
 }  // namespace base

@@ -6,7 +6,8 @@
 #include "net/certificate.h"
 
 #include <algorithm>
-#include <ctime>
+#include <chrono>
+#include <sstream>
 
 namespace controller {
 
@@ -43,9 +44,10 @@ Json without_renewal(const ServerSource& source, const std::string& path) {
 }
 
 base::WallTime expiry_of(const net::Certificate& certificate) {
-  std::tm time{};
-  ::strptime(certificate.expires_at.c_str(), "%b %d %H:%M:%S %Y", &time);
-  return base::WallTime(std::chrono::seconds(::timegm(&time)));
+  std::istringstream in(certificate.expires_at);
+  std::chrono::sys_seconds time{};
+  in >> std::chrono::parse("%b %e %T %Y", time);
+  return time;
 }
 
 Json to_object(const Digests& digests) {

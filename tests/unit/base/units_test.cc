@@ -77,7 +77,13 @@ TEST_SUITE("base: units") {
     }
     CHECK(*base::parse_time("2026-01-02T03:04:05+02:00") ==
           *base::parse_time("2026-01-02T01:04:05Z"));
-    for (const auto* text : {"", "yesterday", "2026-01-02", "2026-01-02T03:04:05"})
+    for (const auto* text : {"",
+                             "yesterday",
+                             "2026-01-02",
+                             "2026-01-02T03:04:05",
+                             "2026-01-02T03:04:05Z and more",
+                             "2026-01-02T03:04:05+02:00x",
+                             "2026-02-30T03:04:05Z"})
       CHECK_FALSE(base::parse_time(text));
   }
 }
