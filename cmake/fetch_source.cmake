@@ -27,21 +27,26 @@ function(use_apt_proxy)
   endif()
 endfunction()
 
-# fetch_source(<variable> DEBIAN <path in the mirror> <SHA-256> UPSTREAM <URL> <SHA-256> <name in the cache> [OR_NEWER]): sets the variable
+# fetch_source(<variable> [DEBIAN <path in the mirror> <SHA-256>] UPSTREAM <URL> <SHA-256> <name in the cache> [OR_NEWER]): sets the variable
 # to a file in the cache that has its checksum. If the cache lacks it, it is downloaded from the Debian mirror, or else from upstream.
 #
 # Debian deletes a file from testing and backports when a newer release supersedes it. With OR_NEWER, that release is the last resort,
 # except for the static programs, which must be reproducible.
 function(fetch_source variable)
   cmake_parse_arguments(S OR_NEWER "" "DEBIAN;UPSTREAM" ${ARGN})
+  set(mirror "")
   list(POP_FRONT S_DEBIAN path DEBIAN_sum)
   list(POP_FRONT S_UPSTREAM UPSTREAM_url UPSTREAM_sum UPSTREAM_name)
-  cmake_path(GET path FILENAME DEBIAN_name)
-  debian_mirror(mirror)
-  set(DEBIAN_url ${mirror}/${path})
+  set(origins UPSTREAM)
+  if(DEBIAN_sum)
+    list(PREPEND origins DEBIAN)
+    cmake_path(GET path FILENAME DEBIAN_name)
+    debian_mirror(mirror)
+    set(DEBIAN_url ${mirror}/${path})
+  endif()
   set(remedy "Download ${UPSTREAM_url} on any machine and save it here as ${SOURCE_CACHE}/${UPSTREAM_name}. Its SHA-256 is ${UPSTREAM_sum}.")
 
-  foreach(origin DEBIAN UPSTREAM)
+  foreach(origin ${origins})
     set(file ${SOURCE_CACHE}/${${origin}_name})
     if(EXISTS ${file})
       file(SHA256 ${file} sum)
@@ -53,10 +58,10 @@ function(fetch_source variable)
     endif()
   endforeach()
 
-  set(origins UPSTREAM)
   if(mirror)
-    list(PREPEND origins DEBIAN)
     use_apt_proxy()
+  else()
+    set(origins UPSTREAM)
   endif()
   string(RANDOM unique)  # builds may run concurrently
   set(failures)

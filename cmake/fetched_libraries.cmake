@@ -18,12 +18,10 @@ if(httplib_source MATCHES "/cpp-httplib_([0-9.]*[0-9])[^/]*$")
   set(HTTPLIB_VERSION ${CMAKE_MATCH_1})
 endif()
 
-set(CHART_JS_VERSION 3.9.1)
+set(CHART_JS_VERSION 4.6.5)
 fetch_source(chart_js_archive
-  DEBIAN pool/main/n/node-chart.js/libjs-chart.js_${CHART_JS_VERSION}+~0.2.1-2_all.deb
-         16456ab02ad662f480ae3f4d0769a069f69133d0a957821925bbdd648ae5390a
-  UPSTREAM https://github.com/chartjs/Chart.js/releases/download/v${CHART_JS_VERSION}/chart.js-${CHART_JS_VERSION}.tgz
-           111e0751796f087a51e94dfed910ccfb1278fd30e584a6e48514dba9ae7e72c6 chart.js-${CHART_JS_VERSION}.tgz)
+  UPSTREAM https://registry.npmjs.org/chart.js/-/chart.js-${CHART_JS_VERSION}.tgz
+           13e21f1d984232a3bdf15ea483c2ef4b7d41813616809872ec7ee52b91623f6e chart.js-${CHART_JS_VERSION}.tgz)
 
 set(FETCHED ${CMAKE_BINARY_DIR}/fetched)
 
@@ -106,12 +104,10 @@ endblock()
 # Sets CHART_JS to the file that the web page embeds.
 block(PROPAGATE CHART_JS)
   set(directory ${FETCHED}/chart.js-${CHART_JS_VERSION})
-  set(CHART_JS package/dist/chart.min.js)
-  if(chart_js_archive MATCHES "\\.deb$")
-    file(ARCHIVE_EXTRACT INPUT ${chart_js_archive} DESTINATION ${directory} PATTERNS data.tar.xz)
-    set(chart_js_archive ${directory}/data.tar.xz)
-    set(CHART_JS usr/share/javascript/chart.js/chart.min.js)
-  endif()
-  file(ARCHIVE_EXTRACT INPUT ${chart_js_archive} DESTINATION ${directory} PATTERNS *${CHART_JS})
-  set(CHART_JS ${directory}/${CHART_JS})
+  set(file package/dist/chart.umd.min.js)
+  file(ARCHIVE_EXTRACT INPUT ${chart_js_archive} DESTINATION ${directory} PATTERNS ${file})
+  file(READ ${directory}/${file} text)
+  string(REGEX REPLACE "//# sourceMappingURL=[^\n]*" "" text "${text}")  # the page has no source map
+  set(CHART_JS ${directory}/chart.js)
+  write_if_changed(${CHART_JS} "${text}")
 endblock()

@@ -85,12 +85,14 @@ function chartOptions({ stacked = false }, data, curves, width) {
           axis.ticks = Array.from({ length: Math.floor(end / interval) + 1 }, (_, index) => ({ value: index * interval }));
         },
         ticks: { color, maxRotation: 0, callback: clockTime },
-        grid: { display: false, borderColor: themeColor("--line") },
+        grid: { display: false },
+        border: { color: themeColor("--line") },
       },
       y: {
         stacked, min: 0, suggestedMax: 4,
         ticks: { color, precision: 0, maxTicksLimit: 5 },
-        grid: { color: themeColor("--line"), drawBorder: false, tickLength: 6, tickColor: "transparent" },
+        grid: { color: themeColor("--line"), tickLength: 6, tickColor: "transparent" },
+        border: { display: false },
       },
     },
     plugins: {
