@@ -141,6 +141,21 @@ std::vector<fs::path> cases() {
   return directories;
 }
 
+// The renderings that each case compares.
+const std::map<std::string, std::vector<std::string>> kGoldenFiles = {
+    {"all-done", {"steps.txt", "plan.txt"}},
+    {"all-done-but-temp-node-left", {"steps.txt"}},
+    {"always-without-clients", {"steps.txt"}},
+    {"auto-without-clients", {"steps.txt"}},
+    {"half-done-with-temp-node-running", {"steps.txt"}},
+    {"never", {"steps.txt"}},
+    {"no-temp-node-in-the-plan", {"steps.txt"}},
+    {"three-nodes-with-canary-and-hooks", {"steps.txt", "plan.txt", "runbook.md"}},
+    {"three-nodes-with-jetstream", {"steps.txt"}},
+    {"twelve-nodes", {"plan.txt"}},
+    {"two-nodes", {"steps.txt", "plan.txt", "plan.json", "runbook.md"}},
+    {"unready-node", {"steps.txt"}}};
+
 }  // namespace
 
 TEST_SUITE("golden") {
@@ -148,9 +163,11 @@ TEST_SUITE("golden") {
     const bool update = std::getenv("GOLDEN_UPDATE") != nullptr;  // NOLINT(concurrency-mt-unsafe)
     for (const auto& dir : cases()) {
       CAPTURE(dir.filename());
-      for (const auto& [name, text] : Case(dir).renderings()) {
+      const auto renderings = Case(dir).renderings();
+      REQUIRE(kGoldenFiles.contains(dir.filename()));
+      for (const auto& name : kGoldenFiles.at(dir.filename())) {
         CAPTURE(name);
-        if (!fs::exists(dir / name)) continue;
+        const auto& text = renderings.at(name);
         if (update) CHECK(base::write_file(dir / name, text));
         CHECK(text_of(dir / name) == text);
       }
