@@ -19,6 +19,7 @@
 #include "net/dialer.h"
 #include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
+#include "net/nats_connection_loop.h"
 #include "net/network.h"
 #include "net/secret.h"
 #include "net/server_name.h"
@@ -286,6 +287,7 @@ struct LibnatsConnection::State {
   ConnectionEvents events;
   std::string seed;          // nkey seed
   std::string inbox_prefix;  // empty for the default
+  bool shares_threads = false;
 
   std::mutex mutex;
   std::condition_variable_any changed;
@@ -311,6 +313,7 @@ struct LibnatsConnection::State {
     }
     for (auto& handler : handlers)
       natsSubscription_Destroy(handler->subscription);
+    if (shares_threads) wait_for_shared_loop();
     natsConnection_Destroy(connection);
   }
 
@@ -421,6 +424,9 @@ struct LibnatsConnection::State {
     natsOptions_SetDisconnectedCB(options, on_disconnected, this);
     natsOptions_SetReconnectedCB(options, on_reconnected, this);
     natsOptions_SetSendAsap(options, settings.is_unbuffered);
+    shares_threads = settings.shares_threads;
+    if (shares_threads && !join_shared_loop(options))
+      return Error(ErrorCode::io, "libnats cannot share its threads");
 
     const bool reconnects = settings.reconnect != ConnectSettings::Reconnect::none;
     natsOptions_SetAllowReconnect(options, reconnects);

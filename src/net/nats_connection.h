@@ -54,6 +54,9 @@ struct ConnectSettings {
   // If true, publish() writes directly to the socket. Otherwise libnats batches messages for a
   // millisecond, which slows down sequential requests.
   bool is_unbuffered = false;
+  // If true, the connection runs on threads that it shares with others, so its handlers must not
+  // block. Requires Reconnect::none and `is_unbuffered`.
+  bool shares_threads = false;
   // The connection counts as lost if the server takes no data for this long. The server's own default
   // for the other direction is the same.
   base::nanoseconds write_timeout = std::chrono::seconds(10);

@@ -36,6 +36,7 @@ net::ConnectSettings settings_for(const std::vector<std::string>& servers, const
   settings.auth = auth;
   settings.reconnect = net::ConnectSettings::Reconnect::none;
   settings.is_unbuffered = true;
+  settings.shares_threads = true;  // there may be a connection for each account
   return settings;
 }
 

@@ -25,8 +25,8 @@
 // docs.nats.io/reference/reference-protocols/nats_api_reference
 namespace cluster {
 
-// Returns how many accounts natsctl works on at the same time. Each takes a connection, with a
-// socket and a few threads. The result is 32, or less if the limit on open files is low.
+// Returns how many accounts natsctl works on at the same time. Each takes a socket. The result is
+// 32, or less if the limit on open files is low.
 std::size_t max_concurrent_accounts();
 
 // Parses the response to a request on `subject`, and converts an API error as described above.

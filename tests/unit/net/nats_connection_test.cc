@@ -6,6 +6,7 @@
 #include "net/login_backoff.h"
 #include "net/nats_connection_error.h"
 #include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 #include "tests/support/scripted_server.h"
 #include "tests/support/server_process.h"
@@ -122,6 +123,41 @@ TEST_SUITE("net: NATS connections") {
       ++published;
     ::kill(real.server.pid(), SIGCONT);
     CHECK(published < 1000);
+  }
+
+  TEST_CASE("connections that share threads add none, and notice when their server exits") {
+    RealServer real("");
+    real.settings.reconnect = net::ConnectSettings::Reconnect::none;
+    real.settings.is_unbuffered = real.settings.shares_threads = true;
+    const std::string payload(900'000, 'x');  // more than the socket takes at once
+    std::vector<std::unique_ptr<net::NatsConnection>> connections;
+    const auto add_echo = [&] {
+      auto opened = net::NatsConnection::open(real.settings);
+      REQUIRE(opened);
+      auto& connection = *connections.emplace_back(*std::move(opened));
+      const auto subject = fmt::format("echo.{}", connections.size());
+      REQUIRE(connection.subscribe(subject, "", [&connection](const net::Message& message) {
+        static_cast<void>(connection.publish(message.reply, message.data));
+      }));
+      const auto response = connection.request(subject, payload, 30s);
+      REQUIRE(response);
+      CHECK(response->data.size() == payload.size());
+    };
+    const auto count_threads = [] {
+      return std::ranges::distance(base::fs::directory_iterator("/proc/self/task"));
+    };
+    add_echo();
+    const auto threads = count_threads();
+    while (connections.size() < 20)
+      add_echo();
+    CHECK(count_threads() <= threads);
+
+    connections.resize(10);
+    real.server.signal(SIGKILL);
+    support::eventually("all connections are closed", [&] {
+      return std::ranges::all_of(connections,
+                                 [](const auto& one) { return one->server().empty(); });
+    });
   }
 
   TEST_CASE("a CA file replaces the system's CAs") {
