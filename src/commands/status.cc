@@ -431,6 +431,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
   }
 
   output::LinePrinter printer(output::console().out(), session.settings.terminal());
+  session.poller->poll_steadily();
   auto snapshot = session.poller->fetch();
   RecentInspections recent;
   Problems problems;

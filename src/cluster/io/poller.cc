@@ -5,7 +5,6 @@
 #include "base/wait.h"
 #include "cluster/io/fetch_interest.h"
 #include "cluster/io/http_monitoring_client.h"
-#include "cluster/io/list_clients.h"
 #include "cluster/io/system_monitoring_client.h"
 #include "cluster/io/take_sample.h"
 #include "cluster/io/temp_node_monitoring_client.h"
@@ -23,6 +22,7 @@
 #include <mutex>
 #include <stop_token>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 namespace cluster {
@@ -36,6 +36,10 @@ using Instant = std::chrono::steady_clock::time_point;
 constexpr auto kNormalInterval = std::chrono::seconds(1);
 // /routez lists four connections per peer, so the cost of polling a cluster is quadratic in its size.
 constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
+
+// The interval is this fraction of the time since the last request or change.
+constexpr int kIdleTimePerInterval = 10;
+constexpr auto kMaxIdleInterval = std::chrono::seconds(4);
 
 // Delay before the first regular poll of a new node. A fetch() within this time makes a second poll
 // unnecessary.
@@ -53,15 +57,11 @@ constexpr auto kSilentNodeTimeout = std::chrono::milliseconds(100);
 // Keeps the connection count within the usual limit of 1,024 file descriptors.
 constexpr std::size_t kMaxNodesWithSeveralConnections = 48;
 
-// A server copies and sorts all its connections for each page. With user JWTs, a page has up to 20 MB.
-constexpr std::int64_t kClientsPerPage = 8192;
-// nats-server's default page size. Poller::kPageTimeout allows for this many clients.
-constexpr std::int64_t kClientsPerSmallPage = 1024;
-
-// State of one node. Protected by State::mutex, except that `server` is constant, and `history`
-// belongs to the polling thread while `is_polling`.
+// State of one node. Protected by State::mutex, except that `server` and `lister` are constant, and
+// `history` belongs to the polling thread while `is_polling`.
 struct NodePoller {
   std::shared_ptr<MonitoringClient> server;
+  std::optional<ClientLister> lister;
   SampleHistory history;
   plan::Node node;
   bool is_polling = false;                         // a thread is polling it
@@ -99,8 +99,16 @@ bool may_reset_replicas(const std::optional<Sample>& sample) {
          rules::Behavior("health-check-resets-replicas").is_in(sample->varz->version);
 }
 
-base::Json connz_options() {
-  return base::Json::object({{"auth", true}});
+bool has_same_state(const Sample& one, const Sample& other) {
+  const auto state_of = [](const Sample& sample) {
+    return std::tuple(
+        sample.contact,
+        sample.varz.transform(
+            [](const auto& varz) { return std::pair(varz.server_id, varz.connections); }),
+        sample.routez.transform([](const auto& routez) { return routez.peers.size(); }),
+        sample.healthz.transform(&nats::Healthz::ok));
+  };
+  return state_of(one) == state_of(other);
 }
 
 }  // namespace
@@ -134,6 +142,8 @@ struct Poller::State {
   base::nanoseconds kept_for{};
   bool is_stopping = false;
   bool ignores_jetstream = false;
+  bool is_steady = false;
+  Instant idle_since = base::current_clock().now();
   int scaling_guards = 0;
   std::uint64_t names_revision = 0;
   bool has_leader = false;
@@ -153,12 +163,12 @@ struct Poller::State {
     return std::make_unique<HttpMonitoringClient>(node, auth);
   }
 
-  base::Result<std::shared_ptr<MonitoringClient>> client_of(const std::string& node) const {
+  base::Result<NodePollerPtr> poller_of(const std::string& node) const {
     const std::lock_guard lock(mutex);
     const auto at = pollers.find(node);
     if (at == pollers.end())
       return base::Error(base::ErrorCode::not_found, node + ": not monitored");
-    return at->second->server;
+    return at->second;
   }
 
   // Returns when the next poll is due. Scheduling does not use `clock`, because conditions depend
@@ -167,7 +177,12 @@ struct Poller::State {
     if (poller.requested != poller.completed) return {};
     const auto peers =
         poller.latest && poller.latest->routez ? std::ssize(poller.latest->routez->peers) : 0;
-    return poller.finished + std::max<base::nanoseconds>(kNormalInterval, peers * kIntervalPerPeer);
+    const auto idle = is_steady ? base::nanoseconds() : poller.finished - idle_since;
+    return poller.finished +
+           std::max<base::nanoseconds>(
+               {kNormalInterval,
+                peers * kIntervalPerPeer,
+                std::min<base::nanoseconds>(idle / kIdleTimePerInterval, kMaxIdleInterval)});
   }
 
   // Returns the node that is due first among those not being polled.
@@ -249,12 +264,14 @@ struct Poller::State {
     poller.is_polling = false;
     if (ignores_jetstream) remove_jetstream(sample);
     has_access = has_access || gives_access(sample);
+    const bool has_changed = !poller.latest || !has_same_state(*poller.latest, sample);
     auto& earlier = poller.earlier;
     if (poller.latest && kept_for > base::nanoseconds())
       earlier.push_back(*std::move(poller.latest));
     while (earlier.size() > 1 && sample.taken - earlier[1].taken > kept_for)
       earlier.pop_front();
     poller.finished = base::current_clock().now();
+    if (has_changed || requested != poller.completed) idle_since = poller.finished;
     poller.silence = sample.varz || sample.is_port_closed()
                          ? base::nanoseconds()
                          : poller.silence + (poller.finished - started);
@@ -262,7 +279,7 @@ struct Poller::State {
     poller.completed = requested;
     outdate_renamed_samples();
     polled.notify_all();
-    if (due(poller) < leader_wakes_at) wake_leader();
+    if (const auto first = next(); first && due(*first) < leader_wakes_at) wake_leader();
   }
 
   // Makes the next polls fetch /jsz if an account's name has changed. Requires the mutex.
@@ -303,9 +320,11 @@ void Poller::add(const plan::Node& node) {
   poller->node = node;
   poller->history.account_names = state_->account_names;
   poller->server = state_->make_client(node);
+  poller->lister.emplace(*poller->server, state_->clock);
   poller->finished = base::current_clock().now() + kFirstPollDelay - kNormalInterval;
   const std::lock_guard lock(state_->mutex);
   state_->pollers[node.name] = std::move(poller);
+  state_->idle_since = base::current_clock().now();
   state_->add_thread_if_needed();
   state_->wake_leader();
 }
@@ -352,6 +371,11 @@ Snapshot Poller::cached_at(base::Time time) const {
 void Poller::keep_samples_for(base::nanoseconds duration) {
   const std::lock_guard lock(state_->mutex);
   state_->kept_for = duration;
+}
+
+void Poller::poll_steadily() {
+  const std::lock_guard lock(state_->mutex);
+  state_->is_steady = true;
 }
 
 void Poller::keep_account_names(const Baseline& recorded) {
@@ -440,7 +464,8 @@ base::Result<base::Json> Poller::request(const std::string& node,
                                          MonitoringEndpoint endpoint,
                                          const base::Json& options,
                                          base::nanoseconds timeout) const {
-  return TRY(state_->client_of(node))->request(endpoint, options, timeout);
+  const auto poller = TRY(state_->poller_of(node));
+  return poller->server->request(endpoint, options, timeout);
 }
 
 base::Result<std::vector<std::string>> Poller::accounts(const std::string& node) const {
@@ -448,34 +473,20 @@ base::Result<std::vector<std::string>> Poller::accounts(const std::string& node)
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& node,
-                                                          Subjects subjects) const {
-  auto options = connz_options();
-  if (subjects == Subjects::list) options.set("subscriptions", true);
-  if (subjects == Subjects::detail) options.set("subscriptions_detail", true);
-  // Subscription details can be many times larger than the connections.
-  const auto page_size = subjects == Subjects::detail ? kClientsPerSmallPage : kClientsPerPage;
-  options.set("limit", page_size);
-  const auto expected = std::min(state_->connections_of(node), page_size - 1);
-  const auto timeout = kPageTimeout * (1 + expected / kClientsPerSmallPage);
-
-  const auto fetch_page = [&](std::int64_t offset) -> base::Result<nats::Connz> {
-    options.set("offset", offset);
-    return nats::Connz::from_json(TRY(request(node, MonitoringEndpoint::connz, options, timeout)));
-  };
-  return list_clients(fetch_page, page_size);
+                                                          Subjects subjects,
+                                                          Counters counters) const {
+  const auto poller = TRY(state_->poller_of(node));
+  return poller->lister->list(subjects, counters, state_->connections_of(node));
 }
 
 base::Result<std::vector<nats::ConnInfo>> Poller::closed_clients(const std::string& node) const {
-  auto options = connz_options();
-  options.set("state", kClosedConnections);
-  options.set("sort", "stop");
-  options.set("limit", kMaxClosedClients);
-  const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
-  return TRY(nats::Connz::from_json(response)).connections;
+  const auto poller = TRY(state_->poller_of(node));
+  return poller->lister->list_closed(kMaxClosedClients);
 }
 
 base::Result<Interest> Poller::interest(const std::string& node) const {
-  return fetch_interest(*TRY(state_->client_of(node)));
+  const auto poller = TRY(state_->poller_of(node));
+  return fetch_interest(*poller->server);
 }
 
 std::shared_ptr<RemovalLog> Poller::removals() const {

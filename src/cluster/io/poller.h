@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/freshness.h"
 #include "cluster/interest.h"
+#include "cluster/io/client_lister.h"
 #include "cluster/io/monitoring_client.h"
 #include "cluster/io/system_account.h"
 #include "cluster/sample.h"
@@ -19,17 +20,18 @@ namespace cluster {
 // Polls every node once per second, and on demand. Large clusters are polled less often. Uses HTTP
 // for nodes with a monitoring port, and the system account otherwise.
 //
+// While no reader asks for a poll and no server changes its state, routes or number of clients, the
+// interval grows from the tenth second on, to four seconds.
+//
 // The Sample of an unresponsive node contains the error and no data from earlier polls. A slow node
 // delays the others by at most 10 ms.
 //
 // Thread-safe.
 class Poller {
  public:
-  // Selects which subscription data to fetch for each connection: none, the subjects
-  // (subscriptions_list), or full details (subscriptions_list_detail).
-  enum class Subjects { omit, list, detail };
+  using Subjects = cluster::Subjects;
 
-  static constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
+  static constexpr base::nanoseconds kPageTimeout = ClientLister::kPageTimeout;
 
   // `clock` must outlive the poller. `system` optionally provides system account access. `auth`
   // supplies the TLS settings for HTTPS monitoring ports.
@@ -49,6 +51,9 @@ class Poller {
   // have been discarded.
   Snapshot cached_at(base::Time time) const;
   void keep_samples_for(base::nanoseconds duration);  // for cached_at(); the default is zero
+
+  // Keeps the interval from growing, for a reader that shows cached() as current.
+  void poll_steadily();
 
   // Polls the nodes now, and blocks until each has responded or failed. Never returns older data
   // than `freshness` allows: a part that could not be renewed is left empty, and Sample::error says
@@ -85,7 +90,8 @@ class Poller {
 
   // Fetches all clients of a polled node. A sample contains only the first few.
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
-                                                    Subjects subjects = Subjects::omit) const;
+                                                    Subjects subjects = Subjects::omit,
+                                                    Counters counters = Counters::recent) const;
 
   // Fetches up to 1,024 of the most recently closed connections.
   base::Result<std::vector<nats::ConnInfo>> closed_clients(const std::string& node) const;
