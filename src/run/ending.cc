@@ -264,6 +264,7 @@ base::Result<Outcome> record_ending(Execution& run, Outcome outcome) {
       can_diagnose && outcome.reason != Reason::succeeded && !is_rolled_back(outcome.reason));
   ending.rollback.needs_repair |= has_request_failed(state, outcome);
   ending.faulty_servers = find_faulty_servers(run, problems, outcome);
+  run.context.flows->observe(now, run.context.clock.now());  // the sampler may not have seen it yet
   ending.outages = run.context.flows->outages();
   ending.outages.merge(state.ending.outages);
 
