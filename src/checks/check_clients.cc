@@ -31,7 +31,7 @@ const findings::Kind kSingleUrlClients(
          "Servers cannot see which URLs a client was configured with.\n\nA server also advertises "
          "nothing if it cannot list its network interfaces, as under the hardened systemd unit of "
          "nats-server. natsctl then leaves its clients to lame duck mode, and scales R1 and R2 "
-         "streams."});
+         "streams if their versions allow it."});
 
 const findings::Kind kUnreachableAdvertisedAddress(
     {.id = "unreachable-advertised-address",

@@ -15,7 +15,7 @@
 // Decides which streams and consumers get extra replicas during a run, so that they stay online
 // while their server restarts (policy.jetstream.keep_online). Key-value and object stores count as
 // streams. No I/O.
-// Source: observed on 2.9.10, 2.10.27 and 2.15.1; see "Streams stay online" in playbooks/README.md.
+// Source: observed on 2.9.10, 2.10.27 and 2.15.1; see docs/concepts/jetstream.md.
 namespace cluster {
 
 extern const findings::Kind kStaleReads;

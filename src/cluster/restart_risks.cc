@@ -47,7 +47,7 @@ const findings::Kind kStreamOffline(
      .explanation =
          "A stream or consumer needs three replicas to keep quorum while one server is down. If "
          "the outage may last more than about five seconds, "
-         "natsctl adds replicas for the duration of the run, even if you accept this risk. It "
+         "natsctl adds replicas during the run, even if you accept this risk. It "
          "reports only the streams and consumers that it cannot keep online. It does not add them "
          "on {scaling-can-lose-data}, where "
          "it reports those whose server needs that long to recover its store. If adding "
@@ -60,7 +60,7 @@ const findings::Kind kMemoryOnlyData(
      .why = "A restart erases the stream's messages or the consumer's progress.",
      .explanation = "This stream or consumer has a single replica, which is stored in memory. A "
                     "consumer that loses its acks redelivers all messages. Where possible, natsctl "
-                    "adds replicas for the duration of the run, even if you accept this risk. The "
+                    "adds replicas during the run, even if you accept this risk. The "
                     "health gates still protect all data that is on disk or replicated.",
      .source = "seen with 2.9.10, 2.10.27 and 2.15.1"});
 

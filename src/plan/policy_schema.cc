@@ -96,7 +96,7 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
           optional_value(streams_value()),
           "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
           "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; none "
-          "turns this off; default: those that a restart would erase or, from 2.15, take "
+          "turns this off; default: those that a restart would erase or, from 2.15.3, take "
           "offline for more than about 5s, within the scaling budget"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
