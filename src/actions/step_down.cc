@@ -2,6 +2,7 @@
 #include "actions/step_down.h"
 
 #include "actions/action_factories.h"
+#include "actions/clients/client_drain.h"
 #include "actions/common/server.h"
 #include "actions/jetstream/meta_leader.h"
 #include "actions/jetstream/replicas.h"
@@ -31,9 +32,10 @@ const findings::Kind kNotKeptOnline(
      .severity = findings::Severity::note,
      .why = "An application created or scaled the stream or consumer during the run, leaving it "
             "with fewer than three replicas.",
-     .explanation = "natsctl adds replicas only before the first restart. It does not stop a run "
-                    "for a stream or consumer that appears later, unless stored messages would be "
-                    "lost."});
+     .explanation =
+         "natsctl adds replicas only to the streams and consumers that it has found before "
+         "the run. It does not stop a run for one that appears later, unless stored "
+         "messages would be lost."});
 
 // Returns the members that restart after the step's node. Returns none during a rollback, which
 // does not follow the order of the run's steps.
@@ -88,6 +90,20 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
   if (!notes.empty()) context.run.record_findings(notes);
 }
 
+bool is_followed_by_drain(const Context& context) {
+  if (context.steps == nullptr) return false;
+  const auto& steps = context.steps->list;
+  const auto at = std::ranges::find(steps, context.step);
+  return steps.end() - at >= 2 && at[1].node == at->node &&
+         at[1].type().effect == playbook::Effect::drains_server;
+}
+
+// The clients get a second to react to their notification, in which the leaders move.
+Result<void> notify_and_move_leaders(Context& context) {
+  if (is_followed_by_drain(context)) notify_before_drain(context, *TRY(require_step_node(context)));
+  return move_leaders_away(context);
+}
+
 }  // namespace
 
 Result<void> move_leaders_away(Context& context) {
@@ -107,7 +123,7 @@ Result<void> move_leaders_away(Context& context) {
 }
 
 Action step_down() {
-  return {.name = "step-down", .apply = move_leaders_away};
+  return {.name = "step-down", .apply = notify_and_move_leaders};
 }
 
 }  // namespace actions

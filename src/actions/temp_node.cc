@@ -150,11 +150,11 @@ void report_previous_crash(Context& context,
                            platform::Executor& executor,
                            const cluster::Snapshot& now) {
   if (!context.temp_node_expected) return;
+  const auto facts = executor.facts();
+  if (!facts || !is_untried_target(context.plan, now, facts->active_release)) return;
   const auto exit = executor.find_exit({});
   if (!exit || !platform::begins_stack_trace(exit->log) || parity::blames_environment(exit->log))
     return;
-  const auto facts = executor.facts();
-  if (!facts || !is_untried_target(context.plan, now, facts->active_release)) return;
   context.run.record_findings(
       {temp_node_crash(facts->active_release, "crashed with " + exit->log)});
 }
@@ -183,9 +183,12 @@ StepResult start_temp_node(Context& context) {
       TRY(is_access_only ? config::write_access_config(plan, configs)
                          : config::write_temp_config(plan, configs, nullptr, &context.poller));
 
+  // A host gets the files only after an activation.
+  const auto& traits = platform::traits_of(node.executor);
+  const bool may_have_files = traits.uses_images || !TRY(executor->facts()).active_release.empty();
   TRY(executor->activate(version));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
-  if (!platform::traits_of(node.executor).has_read_only_directory)
+  if (may_have_files && !traits.has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
   const auto model = TRY(inherited_server_context(context));
   TRY(executor->prepare_new_server(config::accounts_directory(node), model));

@@ -62,8 +62,9 @@ Result<bool> wait_until(const Wait& wait,
     if (waited >= wait.timeout) return false;
     context.keep_alive();
     if (waited >= kSilentWait && !wait.progress.empty()) context.on_progress(wait.progress);
-    if (!clock.wait(std::min(wait.interval, wait.timeout - waited), context.stop))
-      return canceled();
+    const auto interval =
+        wait.starts_fast ? std::min(wait.interval / 10 + waited, wait.interval) : wait.interval;
+    if (!clock.wait(std::min(interval, wait.timeout - waited), context.stop)) return canceled();
   }
 }
 

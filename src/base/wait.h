@@ -72,6 +72,8 @@ struct Wait {
   std::string progress = {};  // e.g. "B: waiting for the server to exit"; not reported if empty
   nanoseconds timeout = kForever;
   nanoseconds interval = milliseconds(250);  // delay between polls
+  // For something that usually happens at once: the delay starts at a tenth of `interval`, and doubles.
+  bool starts_fast = false;
 };
 
 // Polls `is_done` until it returns true. The first poll is immediate, and the last happens at the

@@ -5,6 +5,7 @@
 #include "base/redact.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "cluster/temp_node_access.h"
 #include "gates/evaluation.h"
 
 #include <algorithm>
@@ -34,6 +35,10 @@ namespace {
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // While all conditions are met, polling more often would not end the wait any sooner.
 constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
+// Most servers are healthy within a second, in which polls are twice as frequent. In a long stable
+// period, such as a soak, they are half as frequent.
+constexpr base::nanoseconds kUsualRecovery = std::chrono::seconds(1);
+constexpr base::nanoseconds kLongStablePeriod = std::chrono::seconds(10);
 constexpr base::nanoseconds kMaxGapInBlame = std::chrono::seconds(5);
 
 // Slows down polling for large servers, because /healthz checks every stream and consumer.
@@ -257,21 +262,41 @@ class GateWaiter::Wait {
         is_blamed && time_ - *blamed_since_ >= std::min(kGracePeriod, gate_.timeout / 2);
   }
 
+  // No application depends on such a node, so it need not have been running for the whole period.
+  bool is_temp_node_for_access() const {
+    const auto& temp = request_.plan.temp_node;
+    const auto* sample = temp ? now_.find(temp->node.name) : nullptr;
+    return sample != nullptr && request_.step.node != temp->node.name &&
+           cluster::is_access_only(*sample);
+  }
+
   // Returns the start of the current stable period, based on polls from before this wait.
   base::Time recall_met_since() const {
     auto since = time_;
     while (waiter_.recall_ && time_ - since < gate_.stable_for) {
       const auto time = since - kPollInterval;
       if (request_.last_change && time < *request_.last_change) break;
-      if (!all_met(evaluate(gate_.conditions, context_of(waiter_.recall_(time), time)))) break;
+      const auto earlier = waiter_.recall_(time);
+      auto context = context_of(earlier, time);
+      context.temp_node_expected &= !is_temp_node_for_access();
+      if (const auto results = evaluate(gate_.conditions, context); !all_met(results)) {
+        base::log::info("{}: gate {}: not met {} earlier: {}",
+                        request_.step.id,
+                        gate_.name,
+                        base::format_seconds(time_ - time),
+                        base::redacted_output(main_cause(results).text));
+        break;
+      }
       since = time;
     }
     return since;
   }
 
   base::nanoseconds poll_interval() const {
-    const auto interval =
-        std::max(met_since_ ? kStablePollInterval : kPollInterval, min_poll_interval(now_));
+    auto usual = met_since_ ? kStablePollInterval : kPollInterval;
+    if (!met_since_ && time_ - started_ < kUsualRecovery) usual /= 2;
+    if (met_since_ && time_ - *met_since_ >= kLongStablePeriod) usual *= 2;
+    const auto interval = std::max(usual, min_poll_interval(now_));
     return met_since_ ? std::min(interval, gate_.stable_for - (time_ - *met_since_)) : interval;
   }
 

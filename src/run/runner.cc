@@ -216,7 +216,7 @@ StepResult Runner::execute(const Step& step) {
     if (auto lack = describe_lack_of_time(run_); !lack.empty())
       return Error(ErrorCode::canceled, std::move(lack));
     // Only a renewal finds a request from another machine. The step's own reports a failure.
-    static_cast<void>(run_.leases.confirm({}));
+    static_cast<void>(run_.leases.confirm(std::chrono::seconds(1)));
     if (run_.options.pending_request && run_.options.pending_request())
       return Error(ErrorCode::canceled, "a request has arrived");
   } else if (step.restarts_member() && phase < NodePhase::restarting &&

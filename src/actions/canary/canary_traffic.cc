@@ -35,8 +35,10 @@ clients::Connections list_for_analysis(canary::Observer& observer, const cluster
   if (requested < observer.next_listing) return {};
   const auto total = cluster::total_clients(poller.cached());
   using Subjects = cluster::Poller::Subjects;
-  auto all = list_connections(
-      poller, playbook::has_many_clients(total) ? Subjects::omit : Subjects::detail);
+  auto all = list_connections(poller,
+                              playbook::has_many_clients(total) ? Subjects::omit : Subjects::detail,
+                              {},
+                              cluster::Counters::current);
   observer.listed = requested;
   observer.next_listing = base::current_clock().now() + playbook::min_listing_interval(total);
   if (!all) return {};

@@ -19,6 +19,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -134,6 +135,33 @@ bool has_consumer_without_quorum(const Context& context, const std::string& node
       });
 }
 
+// Notifies those of `clients` that `notice` lacks, and adds them to it.
+Result<void> notify_clients(const Context& context,
+                            const std::string& node,
+                            std::vector<nats::ConnInfo> clients,
+                            Disruptions::Notice& notice) {
+  const std::set notified(std::from_range,
+                          std::views::transform(notice.clients, &nats::ConnInfo::cid));
+  std::erase_if(clients, [&](const auto& client) { return notified.contains(client.cid); });
+  for (const auto& client : clients)
+    TRY(context.run.disruptions().notify(
+        *context.poller.system(),
+        {node, notice.server_id, client.cid, &client == &clients.back()}));
+  if (notice.clients.empty() || std::ranges::any_of(clients, must_be_moved))
+    notice.sent = context.clock.now();
+  notice.clients.append_range(clients);
+  return {};
+}
+
+bool can_drain_ahead_of_lame_duck(const Context& context, const std::string& node) {
+  const auto snapshot = context.poller.cached();
+  const auto* sample = snapshot.find(node);
+  const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
+  return advertises &&
+         playbook::can_drain_in_batches(
+             context.plan.policy.drain, context.poller.system() != nullptr, sample->varz->version);
+}
+
 // Runs the batches of one drain.
 class ClientDrain {
  public:
@@ -204,7 +232,8 @@ class ClientDrain {
       if (!mover_.moves_by_rate()) return {};
       // The server has notified them, and would soon disconnect them at this rate anyway.
       mover_.skip_slow_start();
-      return wait_while_clients_leave(TRY(context_.poller.clients(node_)));
+      return wait_while_clients_leave(
+          {.clients = TRY(context_.poller.clients(node_)), .sent = context_.clock.now()});
     }
     if (const auto services = clients::find_auth_callouts(context_.poller)) {
       for (const auto& [account, instances] : *services)
@@ -363,37 +392,39 @@ class ClientDrain {
                      clients::describe_applications(arrivals.missing));
   }
 
-  // Notifies all clients, including natsctl's own, which move immediately. Returns them.
-  Result<std::vector<nats::ConnInfo>> notify_all() {
+  // Notifies all clients, including natsctl's own, which move immediately.
+  Result<Disruptions::Notice> notify_all() {
     const auto id = TRY(find_server_id(context_.poller.cached(), node_));
     auto all = TRY(context_.poller.clients(node_));
     TRY(expect_new_clients(context_, node_, all, newest_client_));
     std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
-    for (const auto& client : all)
-      TRY(context_.run.disruptions().notify(*context_.poller.system(),
-                                            {node_, id, client.cid, &client == &all.back()}));
-    if (!all.empty()) {
-      base::report_progress(fmt::format(
-          "{}: {} notified of the shutdown", node_, base::count_of(all.size(), "client")));
+    auto notice = context_.run.disruptions().take_notice(id);
+    TRY(notify_clients(context_, node_, std::move(all), notice));
+    if (!notice.clients.empty()) {
+      base::report_progress(fmt::format("{}: {} notified of the shutdown",
+                                        node_,
+                                        base::count_of(notice.clients.size(), "client")));
     }
-    return all;
+    return notice;
   }
 
   // Most applications ignore the notification, so the grace period lasts only while some react.
-  Result<void> wait_while_clients_leave(std::vector<nats::ConnInfo> notified) {
-    std::erase_if(notified, std::not_fn(must_be_moved));
-    clients::Departures departures(notified);
-    auto last_reaction = context_.clock.now();
+  Result<void> wait_while_clients_leave(Disruptions::Notice notice) {
+    std::erase_if(notice.clients, std::not_fn(must_be_moved));
+    clients::Departures departures(notice.clients);
+    const auto started = context_.clock.now();
+    auto last_reaction = notice.sent;
+    base::Wait wait{node_ + ": waiting for clients to leave",
+                    std::min<base::nanoseconds>(mover_.deadline() - started, drain_.grace)};
     const auto have_stopped_leaving = [&]() -> Result<bool> {
-      const auto clients = TRY(clients_to_move(context_.poller, node_));
+      const auto clients = TRY(clients_to_move(context_.poller, node_, cluster::Counters::current));
       const auto now = context_.clock.now();
       if (departures.update(clients)) last_reaction = now;
+      wait.interval =
+          std::min(listing_interval(total_clients_), last_reaction + kReactionTime - now);
       return clients.empty() || now - last_reaction >= kReactionTime;
     };
-    const auto grace = std::min<base::nanoseconds>(mover_.deadline() - last_reaction, drain_.grace);
-    TRY(context_.wait_until(
-        {node_ + ": waiting for clients to leave", grace, listing_interval(total_clients_)},
-        have_stopped_leaving));
+    TRY(context_.wait_until(wait, have_stopped_leaving));
     return {};
   }
 
@@ -431,21 +462,23 @@ std::string DrainResult::text() const {
 }
 
 Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
-                                                    const std::string& node) {
-  auto clients = TRY(poller.clients(node));
+                                                    const std::string& node,
+                                                    cluster::Counters counters) {
+  auto clients = TRY(poller.clients(node, cluster::Subjects::omit, counters));
   std::erase_if(clients, std::not_fn(must_be_moved));
   return clients;
 }
 
 Result<clients::Connections> list_connections(const cluster::Poller& poller,
                                               cluster::Poller::Subjects subjects,
-                                              const std::string& skipped_node) {
+                                              const std::string& skipped_node,
+                                              cluster::Counters counters) {
   clients::Connections connections;
   const auto snapshot = poller.cached();
   const auto servers = responsive_servers(snapshot, skipped_node);
   auto lists = query_servers(servers, [&](const std::string& node) {
     const bool is_large = snapshot.find(node)->varz->subscriptions > cluster::kMaxSubscriptions;
-    return poller.clients(node, is_large ? cluster::Poller::Subjects::omit : subjects);
+    return poller.clients(node, is_large ? cluster::Poller::Subjects::omit : subjects, counters);
   });
   for (std::size_t i = 0; i < servers.size(); ++i) {
     if (!lists[i]) return std::move(lists[i]).error().in(servers[i]);
@@ -584,7 +617,8 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
   };
 
   TRY(context_.wait_until({.progress = node + ": waiting for clients to reconnect",
-                           .interval = listing_interval(total_clients_)},
+                           .interval = listing_interval(total_clients_),
+                           .starts_fast = !moves_by_rate()},
                           has_settled));
   return arrivals;
 }
@@ -609,16 +643,30 @@ bool is_behind_service(const Context& context, const plan::Node& node) {
          playbook::can_disconnect_clients(sample->varz->version);
 }
 
+void notify_before_drain(const Context& context, const plan::Node& node) {
+  const auto now = context.poller.cached();
+  if (!can_drain_ahead_of_lame_duck(context, node.name) ||
+      !has_other_healthy_server(now, node.name) ||
+      playbook::has_many_clients(cluster::total_clients(now)))
+    return;
+  const auto services = clients::find_auth_callouts(context.poller);
+  const auto id = find_server_id(now, node.name);
+  auto clients = clients_to_move(context.poller, node.name);
+  if (!services || !services->empty() || !id || !clients || clients->empty()) return;
+
+  std::erase_if(*clients, cluster::is_natsctl_client);  // they are still needed
+  Disruptions::Notice notice{*id};
+  if (expect_reconnects(context, node.name) &&
+      notify_clients(context, node.name, *std::move(clients), notice))
+    context.run.disruptions().keep_notice(std::move(notice));
+}
+
 DrainResult drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
   if (!system) return {};
-  const auto snapshot = context.poller.cached();
-  const auto* sample = snapshot.find(node.name);
-  const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
-  const bool can_drain =
-      advertises && playbook::can_drain_in_batches(
-                        context.plan.policy.drain, /*has_access=*/true, sample->varz->version);
-  auto drained = can_drain ? drain_server(context, node, IfNotMoved::stop) : DrainResult();
+  auto drained = can_drain_ahead_of_lame_duck(context, node.name)
+                     ? drain_server(context, node, IfNotMoved::stop)
+                     : DrainResult();
   if (drained.obstacle) return drained;
   add_drain_notes(context, drained);
   // Move natsctl's own connection away, so that a server with no other clients exits immediately.

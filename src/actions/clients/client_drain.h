@@ -16,14 +16,18 @@ namespace actions {
 // Fetches the clients that may be disconnected when the node is drained. Excludes leaf nodes,
 // connections that have not tried to authenticate, and any natsctl connections that switch servers
 // automatically.
-base::Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
-                                                          const std::string& node);
+base::Result<std::vector<nats::ConnInfo>> clients_to_move(
+    const cluster::Poller& poller,
+    const std::string& node,
+    cluster::Counters counters = cluster::Counters::recent);
 
 // Fetches the connections of all responding servers except `skipped_node`. Subjects are omitted for
 // servers with a very large number of subscriptions.
-base::Result<clients::Connections> list_connections(const cluster::Poller& poller,
-                                                    cluster::Poller::Subjects subjects,
-                                                    const std::string& skipped_node = {});
+base::Result<clients::Connections> list_connections(
+    const cluster::Poller& poller,
+    cluster::Poller::Subjects subjects,
+    const std::string& skipped_node = {},
+    cluster::Counters counters = cluster::Counters::recent);
 
 // Whether the server being drained is in lame duck mode. In that mode, it still executes system
 // requests but sends no responses.
@@ -130,6 +134,11 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
 // same Pod. natsctl therefore moves these clients only during lame duck mode, and does not
 // rebalance them.
 bool is_behind_service(const Context& context, const plan::Node& node);
+
+// Sends the notification of drain_before_lame_duck() in advance, so that the clients' time to react
+// passes during other work. Does nothing if the drain would first have to select or move a client.
+// Errors are left to the drain.
+void notify_before_drain(const Context& context, const plan::Node& node);
 
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. If the
 // drain policy is adaptive, the system account is available and the server runs 2.10 or later, also

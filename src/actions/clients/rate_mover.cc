@@ -21,9 +21,10 @@ namespace {
 clients::DisconnectRate initial_rate(const Context& context, bool is_authentication_costly) {
   const auto view = cluster::observe(context.plan, context.poller.cached());
   double most_clients = 0;
-  for (const auto& node : context.plan.nodes)
-    most_clients =
-        std::max(most_clients, playbook::estimate_clients_to_drain(context.plan, view, node.name));
+  for (const auto& [name, server] : view.nodes)
+    most_clients = std::max({most_clients,
+                             static_cast<double>(server.clients),
+                             playbook::estimate_clients_to_drain(context.plan, view, name)});
   const auto max = playbook::max_disconnect_rate(context.plan.policy.drain, most_clients);
   return {is_authentication_costly ? clients::DisconnectRate::kSafeRate : max, max};
 }

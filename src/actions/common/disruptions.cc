@@ -27,6 +27,7 @@ constexpr auto kMaxTimeWithoutLeader = std::chrono::seconds(10);
 // Since 2.11, a server responds to a step-down before the election. Without this delay, a thousand
 // elections could run at once. Older servers delay their response by the same amount.
 constexpr auto kStepDownInterval = std::chrono::milliseconds(250);
+constexpr auto kMaxDelayToCatchUp = std::chrono::milliseconds(100);
 
 Json placement_on(const std::string& node) {
   return node.empty() ? Json() : Json::object({{"placement", Json::object({{"preferred", node}})}});
@@ -121,12 +122,27 @@ Result<bool> Disruptions::notify(cluster::SystemAccount& system, const Client& c
   return request_for_client(system, "LDM", client);
 }
 
+void Disruptions::keep_notice(Notice notice) {
+  const std::lock_guard lock(mutex_);
+  notice_ = std::move(notice);
+}
+
+Disruptions::Notice Disruptions::take_notice(const std::string& server_id) {
+  const std::lock_guard lock(mutex_);
+  auto notice = std::exchange(notice_, {});
+  return notice.server_id == server_id ? std::move(notice) : Notice{server_id};
+}
+
 Result<bool> Disruptions::disconnect(cluster::SystemAccount& system,
                                      const Client& client,
                                      base::nanoseconds interval) {
   auto& clock = base::current_clock();
   std::unique_lock lock(mutex_);
-  const auto end = next_disconnect_ = std::max(next_disconnect_, clock.now()) + interval;
+  // A busy host wakes a thread late. With short intervals, that would cost a third of the rate.
+  const auto delay = clock.now() - next_disconnect_;
+  const bool catches_up = interval < kDisconnectInterval && delay < kMaxDelayToCatchUp;
+  if (!catches_up) next_disconnect_ = std::max(next_disconnect_, clock.now());
+  const auto end = next_disconnect_ += interval;
   ++counts_.disconnects[client.node];
   lock.unlock();
   const bool was_connected = TRY(request_for_client(system, "KICK", client));

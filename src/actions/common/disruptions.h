@@ -3,12 +3,14 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "nats/monitoring.h"
 
 #include <cstdint>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace cluster {
 struct RaftGroupView;
@@ -45,6 +47,13 @@ class Disruptions {
     bool is_awaited = true;
   };
 
+  // The clients of one server that have been notified, as they were at that time.
+  struct Notice {
+    std::string server_id = {};
+    std::vector<nats::ConnInfo> clients = {};
+    base::Time sent{};  // to the last application
+  };
+
   // A reconnect takes several times as long if many happen at once.
   static constexpr base::nanoseconds kDisconnectInterval = std::chrono::milliseconds(10);
 
@@ -68,6 +77,10 @@ class Disruptions {
   // Sends a lame duck notification to one client. This and disconnect() return false if the client
   // had already left, and ErrorCode::not_found if the server does not support the request.
   base::Result<bool> notify(cluster::SystemAccount& system, const Client& client);
+
+  // These hand a notice from one step to a later one. It has no clients if there is none for that server.
+  void keep_notice(Notice notice);
+  Notice take_notice(const std::string& server_id);
 
   // Closes a client's connection, and then blocks for `interval`. The intervals of all threads add up.
   base::Result<bool> disconnect(cluster::SystemAccount& system,
@@ -93,6 +106,7 @@ class Disruptions {
   std::mutex mutex_;                            // protects the members below
   std::map<std::string, Elections> elections_;  // by group key
   base::Time next_disconnect_{};
+  Notice notice_;
   Counts counts_;
 };
 

@@ -28,11 +28,6 @@ base::nanoseconds exit_timeout(const Context& context, const plan::Node& node) {
   return kExitTimeout + playbook::shutdown_time(count_consumers_before(context, node));
 }
 
-// Polls quickly at first to minimize downtime: a server usually starts or exits in milliseconds.
-base::nanoseconds growing_interval(base::nanoseconds waited) {
-  return std::min<base::nanoseconds>(kPollInterval / 10 + waited, kPollInterval);
-}
-
 // The PID of a server in a container is of no use to the operator.
 std::string describe_process(const plan::Node& node, const base::ProcessId& id) {
   if (!platform::traits_of(node.executor).uses_images) return fmt::format("process {}", id.pid);
@@ -166,7 +161,7 @@ Result<void> wait_for_exit(Context& context,
                            const std::function<bool()>& should_give_up) {
   auto* executor = TRY(executor_of(context, node.name));
   const auto started = context.clock.now();
-  base::Wait wait{.timeout = timeout};
+  base::Wait wait{.timeout = timeout, .interval = kPollInterval, .starts_fast = true};
   bool runs = true;
   std::string connected;
   const auto is_over = [&]() -> Result<bool> {
@@ -177,7 +172,6 @@ Result<void> wait_for_exit(Context& context,
     connected = sample && sample->varz ? cluster::describe_clients(*sample)
                                        : std::string("monitoring is not responding");
     wait.progress = fmt::format("{}: waiting for the server to exit: {}", node.name, connected);
-    wait.interval = growing_interval(context.clock.now() - started);
     return should_give_up && should_give_up();
   };
   TRY(context.wait_until(wait, is_over));
@@ -220,8 +214,10 @@ StepResult start_and_wait(Context& context, const plan::Node& node) {
                             : fmt::format("{}: started (process {})", node.name, id.pid));
 
   context.poller.add(node);
-  const auto started = context.clock.now();
-  base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
+  const base::Wait wait{.progress = node.name + ": waiting for the server to respond",
+                        .timeout = kStartTimeout,
+                        .interval = kPollInterval,
+                        .starts_fast = true};
   StepResult verdict;
   const auto responds = [&]() -> Result<bool> {
     const auto snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
@@ -235,7 +231,6 @@ StepResult start_and_wait(Context& context, const plan::Node& node) {
       const auto what = node.name + ": the running config differs from " + node.config.string();
       verdict = Failure({ErrorCode::refused, what}, Evidence::change_rejected, node.name);
     }
-    wait.interval = growing_interval(context.clock.now() - started);
     return varz || !verdict;
   };
 

@@ -341,6 +341,7 @@ Result<ServerContext> HostExecutor::new_context(const ServerContext& model) {
 
 Result<ServerContext> HostExecutor::next_context() {
   if (is_caching_facts() && recorded_process_) return recorded_context_;
+  if (is_caching_facts() && prepared_context_) return *prepared_context_;
   const auto recorded = read_file(dir_ / "context");
   if (!recorded && recorded.error().code == ErrorCode::not_found) return new_context();
   if (!recorded) return recorded.error();
@@ -395,6 +396,7 @@ HostQuery HostExecutor::context_writer() const {
 
 Result<void> HostExecutor::write_context(const ServerContext& context) {
   recorded_process_.reset();
+  prepared_context_.reset();
   return execute_script(context_writer(), with_input(context.text()));
 }
 
@@ -486,12 +488,16 @@ Result<void> HostExecutor::prepare_new_server(const plan::fs::path& data,
   const bool takes_user = node_.executor.sudo || TRY(login()) == "0";
   auto context = TRY(new_context(takes_user ? model : ServerContext()));
   if (takes_user) context.attributes = privileges_of(model);
-  TRY(write_context(context));
-  return execute_script({"prepare",
-                         dir_.string(),
-                         data.string(),
-                         context.attribute("user"),
-                         context.attribute("group")});
+  recorded_process_.reset();
+  prepared_context_.reset();
+  const HostQuery prepare = {"prepare",
+                             dir_.string(),
+                             data.string(),
+                             context.attribute("user"),
+                             context.attribute("group")};
+  TRY(run_verbs({context_writer(), prepare}, with_input(context.text())));
+  prepared_context_ = ServerContext::read(context.text());
+  return {};
 }
 
 // See begin_job in restart.sh.
@@ -510,6 +516,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
 
   if (spec.server.pid != 0) TRY(record_context(spec.server));
   auto context = TRY(next_context());
+  prepared_context_.reset();
   add({context.attribute("user")});
   const auto program = (dir_ / "current/nats-server").string();
   std::vector<std::string> argv = {"sh", "-c", executor.start};
@@ -711,6 +718,7 @@ Result<void> HostExecutor::forget() {
   }
   if (current.is_restarting) return error(ErrorCode::refused, "the server is being restarted");
   recorded_process_.reset();
+  prepared_context_.reset();
   staged_version_.clear();
   return execute_script({"forget", dir_.string()});
 }

@@ -166,6 +166,7 @@ class HostExecutor final : public Executor {
   std::unique_ptr<net::Transport> transport_;
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
   ServerContext recorded_context_;                   // context of recorded_process_
+  std::optional<ServerContext> prepared_context_;    // of a new server, until it is started
   std::optional<base::ProcessId> seen_process_;      // process found by the last facts() call
   bool has_capabilities_ = false;    // the last audit found them on a server that is not root
   std::string staged_digest_;        // checksum of the most recently staged binary

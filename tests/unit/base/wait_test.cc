@@ -44,6 +44,19 @@ TEST_SUITE("base: wait") {
     CHECK(last_poll == 10s);
   }
 
+  TEST_CASE("a wait that starts fast doubles its delay up to the interval") {
+    support::FakeClock clock(support::FakeClock::Waits::jump);
+    const auto started = clock.now();
+    std::vector<base::nanoseconds> polls;
+    const auto never = [&] {
+      polls.push_back(clock.now() - started);
+      return false;
+    };
+    REQUIRE(base::wait_until(
+        {.timeout = 3500ms, .interval = 1s, .starts_fast = true}, never, {.clock = &clock}));
+    CHECK(polls == std::vector<base::nanoseconds>{0s, 100ms, 300ms, 700ms, 1500ms, 2500ms, 3500ms});
+  }
+
   TEST_CASE("an error of the condition ends the wait") {
     const auto done = base::wait_until({}, [] { return base::Error(base::ErrorCode::io, "gone"); });
     REQUIRE_FALSE(done);

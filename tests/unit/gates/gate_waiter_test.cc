@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/gate_waiter.h"
 
+#include "cluster/temp_node_access.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_jetstream.h"
@@ -130,8 +131,32 @@ TEST_SUITE("gates: waiter") {
     }
     SUBCASE("not if the present one is bad") {
       gate.healthy = [](auto passed) { return passed != 0s; };
-      CHECK(gate.wait(true).took == 10250ms);
+      CHECK(gate.wait(true).took == 10125ms);
     }
+  }
+
+  TEST_CASE(
+      "a temporary node that has just joined restarts the period only if it accepts clients") {
+    const auto wait_with = [](const char* tag) {
+      support::FakeCluster cluster({"A", "B"}, "T");
+      support::FakeClock clock{support::FakeClock::Waits::jump};
+      const auto joined = clock.now();
+      const auto samples_at = [&](base::Time time) {
+        cluster.change("T", [&](auto& temp) { temp.up = time >= joined; });
+        auto snapshot = cluster.snapshot(time);
+        if (auto& varz = snapshot.nodes["T"].varz) varz->tags = {tag};
+        return snapshot;
+      };
+      playbook::Step step{.id = "A/wait", .action = "wait", .node = "A"};
+      step.gate = playbook::Gate{"safe-to-stop", {"other-nodes-healthy"}, 3s, 1min};
+      gates::GateWaiter waiter(
+          clock, [&](const cluster::Freshness&) { return samples_at(clock.now()); }, samples_at);
+      return waiter
+          .wait({.plan = cluster.plan(), .step = step, .before = {}, .temp_node_expected = true})
+          .took;
+    };
+    CHECK(wait_with(cluster::kAccessOnlyTag) == 0s);
+    CHECK(wait_with(cluster::kTakesClientsTag) == 3s);
   }
 
   TEST_CASE("a stop request ends the wait immediately") {
