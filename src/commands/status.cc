@@ -39,6 +39,8 @@
 #include <mutex>
 #include <optional>
 
+#include <fmt/format.h>
+
 namespace commands {
 
 namespace {
