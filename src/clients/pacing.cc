@@ -41,6 +41,16 @@ bool is_system_responder(const nats::ConnInfo& client) {
   });
 }
 
+// A disconnect cannot be timed before the connection has shown its rhythm. If a message is due while
+// the client is away, the server drops its pull request, and Fetch of nats.go waits for 10 s.
+bool has_just_resumed_pulling(const nats::ConnInfo& client, base::WallTime now) {
+  const auto is_consumer_inbox = [](const std::string& subject) {
+    return subject.starts_with("_INBOX") && !subject.ends_with('*');
+  };
+  return std::chrono::abs(now - client.start) < std::chrono::seconds(1) &&
+         std::ranges::any_of(client.subscriptions_list, is_consumer_inbox);
+}
+
 // Returns the client attributes that stay the same across a reconnect.
 auto identity_of(const nats::ConnInfo& client) {
   return std::tuple(
@@ -92,6 +102,7 @@ std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
   for (const auto& [server, client] : all) {
     if (server != node || !is_application(client) || client.type == "mqtt") continue;
     if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
+    if (has_just_resumed_pulling(client, now)) continue;
     const bool moves_well =
         expected.has_reconnected(client) && has_pauses(client) && !is_system_responder(client);
     if (moves_well || std::ranges::none_of(subjects_of(client), has_only_one))

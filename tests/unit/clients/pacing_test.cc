@@ -62,6 +62,17 @@ TEST_SUITE("clients: batches") {
               clients::find_safe_to_disconnect("A", all, {finished}, {}, now)) == "pricing, shop");
   }
 
+  TEST_CASE("a best-effort step does not move a consumer's client twice within a second") {
+    const clients::Connections all = {connection_on("A", 1, "worker", {"_INBOX.1"}),
+                                      connection_on("A", 2, "shop", {"_INBOX.2.*"})};
+    const auto find_after = [&](base::nanoseconds age) {
+      return clients::describe_applications(
+          clients::find_safe_to_disconnect("A", all, {}, {}, base::WallTime(age)));
+    };
+    CHECK(find_after(std::chrono::milliseconds(75)) == "shop");
+    CHECK(find_after(std::chrono::seconds(1)) == "shop, worker");
+  }
+
   TEST_CASE(
       "a sole subscriber may be moved if it has reconnected before and its traffic has pauses") {
     clients::Connections all = {connection_on("A", 1, "mailer", {"mail"}),
