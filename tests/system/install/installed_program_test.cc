@@ -91,7 +91,8 @@ TEST_SUITE("installed program") {
     dir.file("other/runs/20261124-071530-demo-5c0f1e/journal.jsonl", "");
     CHECK(completions({"upgrade", "--yes", "pl"}) == Words{"plan.yaml"});
     CHECK(completions({"upgrade", "plan.yaml", "--playbook", "rest"}) == Words{"restart"});
-    CHECK(completions({"resume", ""}) == Words{"20261123-071530-demo-5c0f1e"});
+    CHECK(completions({"resume", "2"}) == Words{"20261123-071530-demo-5c0f1e"});
+    CHECK(completions({"resume", "pl"}) == Words{"plan.yaml"});
     CHECK(completions({"--state-dir", "other", "report", ""}) ==
           Words{"20261124-071530-demo-5c0f1e"});
     const auto risks = completions({"upgrade", "--accept", ""});
