@@ -27,26 +27,21 @@ function(use_apt_proxy)
   endif()
 endfunction()
 
-# fetch_source(<variable> [DEBIAN <path in the mirror> <SHA-256>] UPSTREAM <URL> <SHA-256> <name in the cache> [OR_NEWER]): sets the variable
+# fetch_source(<variable> DEBIAN <path in the mirror> <SHA-256> UPSTREAM <URL> <SHA-256> <name in the cache> [OR_NEWER]): sets the variable
 # to a file in the cache that has its checksum. If the cache lacks it, it is downloaded from the Debian mirror, or else from upstream.
 #
 # Debian deletes a file from testing and backports when a newer release supersedes it. With OR_NEWER, that release is the last resort,
 # except for the static programs, which must be reproducible.
 function(fetch_source variable)
   cmake_parse_arguments(S OR_NEWER "" "DEBIAN;UPSTREAM" ${ARGN})
-  set(mirror "")
   list(POP_FRONT S_DEBIAN path DEBIAN_sum)
   list(POP_FRONT S_UPSTREAM UPSTREAM_url UPSTREAM_sum UPSTREAM_name)
-  set(origins UPSTREAM)
-  if(DEBIAN_sum)
-    list(PREPEND origins DEBIAN)
-    cmake_path(GET path FILENAME DEBIAN_name)
-    debian_mirror(mirror)
-    set(DEBIAN_url ${mirror}/${path})
-  endif()
+  cmake_path(GET path FILENAME DEBIAN_name)
+  debian_mirror(mirror)
+  set(DEBIAN_url ${mirror}/${path})
   set(remedy "Download ${UPSTREAM_url} on any machine and save it here as ${SOURCE_CACHE}/${UPSTREAM_name}. Its SHA-256 is ${UPSTREAM_sum}.")
 
-  foreach(origin ${origins})
+  foreach(origin DEBIAN UPSTREAM)
     set(file ${SOURCE_CACHE}/${${origin}_name})
     if(EXISTS ${file})
       file(SHA256 ${file} sum)
@@ -58,10 +53,10 @@ function(fetch_source variable)
     endif()
   endforeach()
 
+  set(origins UPSTREAM)
   if(mirror)
+    list(PREPEND origins DEBIAN)
     use_apt_proxy()
-  else()
-    set(origins UPSTREAM)
   endif()
   string(RANDOM unique)  # builds may run concurrently
   set(failures)
@@ -94,4 +89,27 @@ function(fetch_source variable)
     string(APPEND failures " ${mirror}: cannot get a newer release\n${errors}")
   endif()
   message(FATAL_ERROR "The build needs ${UPSTREAM_name} and cannot download it.\n${failures}${remedy}")
+endfunction()
+
+# fetch_npm_package(<variable> <name> <version> <SHA-256>): like fetch_source(), for a package that npm gets from its configured registry.
+function(fetch_npm_package variable name version expected)
+  set(archive ${name}-${version}.tgz)
+  set(file ${SOURCE_CACHE}/${archive})
+  set(remedy "Run `npm pack ${name}@${version}` on any machine and save the result here as ${file}. Its SHA-256 is ${expected}.")
+  if(NOT EXISTS ${file})
+    string(RANDOM unique)  # builds may run concurrently
+    file(MAKE_DIRECTORY ${file}.${unique})
+    execute_process(COMMAND npm pack --loglevel=error ${name}@${version} WORKING_DIRECTORY ${file}.${unique}
+                    RESULT_VARIABLE status OUTPUT_QUIET ERROR_VARIABLE errors TIMEOUT 300)
+    file(RENAME ${file}.${unique}/${archive} ${file} RESULT ignored)
+    file(REMOVE_RECURSE ${file}.${unique})
+    if(NOT EXISTS ${file})
+      message(FATAL_ERROR "The build needs ${archive} and cannot download it.\n npm: ${status}\n${errors}${remedy}")
+    endif()
+  endif()
+  file(SHA256 ${file} sum)
+  if(NOT sum STREQUAL expected)
+    message(FATAL_ERROR "${file} has the wrong checksum ${sum}. Delete it, so that the next build downloads it again, or replace it. ${remedy}")
+  endif()
+  set(${variable} ${file} PARENT_SCOPE)
 endfunction()

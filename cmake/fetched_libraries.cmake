@@ -19,9 +19,7 @@ if(httplib_source MATCHES "/cpp-httplib_([0-9.]*[0-9])[^/]*$")
 endif()
 
 set(CHART_JS_VERSION 4.6.5)
-fetch_source(chart_js_archive
-  UPSTREAM https://registry.npmjs.org/chart.js/-/chart.js-${CHART_JS_VERSION}.tgz
-           13e21f1d984232a3bdf15ea483c2ef4b7d41813616809872ec7ee52b91623f6e chart.js-${CHART_JS_VERSION}.tgz)
+fetch_npm_package(chart_js_archive chart.js ${CHART_JS_VERSION} 13e21f1d984232a3bdf15ea483c2ef4b7d41813616809872ec7ee52b91623f6e)
 
 set(FETCHED ${CMAKE_BINARY_DIR}/fetched)
 
