@@ -44,11 +44,8 @@ bool is_system_responder(const nats::ConnInfo& client) {
 // A disconnect cannot be timed before the connection has shown its rhythm. If a message is due while
 // the client is away, the server drops its pull request, and Fetch of nats.go waits for 10 s.
 bool has_just_resumed_pulling(const nats::ConnInfo& client, base::WallTime now) {
-  const auto is_consumer_inbox = [](const std::string& subject) {
-    return subject.starts_with("_INBOX") && !subject.ends_with('*');
-  };
   return std::chrono::abs(now - client.start) < std::chrono::seconds(1) &&
-         std::ranges::any_of(client.subscriptions_list, is_consumer_inbox);
+         std::ranges::any_of(client.subscriptions_list, cluster::is_pull_inbox);
 }
 
 // Returns the client attributes that stay the same across a reconnect.

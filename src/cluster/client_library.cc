@@ -49,9 +49,6 @@ bool pulls_after_reconnect(const nats::ConnInfo& client) {
 }
 
 bool sleeps_if_consumer_is_offline(const nats::ConnInfo& client) {
-  const auto is_pull_inbox = [](const std::string& subject) {  // "_INBOX.NUID.1"
-    return subject.starts_with("_INBOX") && !subject.ends_with('*');
-  };
   return client.lang.starts_with("nats.") &&
          std::ranges::any_of(client.subscriptions_list, is_pull_inbox);
 }
@@ -109,6 +106,10 @@ std::string application_name(const nats::ConnInfo& client) {
 std::string instance_name(const nats::ConnInfo& client) {
   const auto name = client.name.empty() ? "unnamed" : client.name;
   return client.ip.empty() ? name : fmt::format("{} ({})", name, client.ip);
+}
+
+bool is_pull_inbox(const std::string& subject) {
+  return subject.starts_with("_INBOX") && !subject.ends_with('*');
 }
 
 }  // namespace cluster

@@ -68,4 +68,8 @@ std::string application_name(const nats::ConnInfo& client);
 // The user name is omitted because it may be a secret token.
 std::string instance_name(const nats::ConnInfo& client);
 
+// Returns whether a subscription is the inbox of a consumer, such as "_INBOX.NUID.1". The inbox for
+// responses ends with a wildcard.
+bool is_pull_inbox(const std::string& subject);
+
 }  // namespace cluster
