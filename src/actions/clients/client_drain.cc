@@ -135,7 +135,7 @@ bool has_consumer_without_quorum(const Context& context, const std::string& node
       });
 }
 
-// Notifies those of `clients` that `notice` lacks, and adds them to it.
+// Notifies the clients that are not in `notice` yet, and adds them to it.
 Result<void> notify_clients(const Context& context,
                             const std::string& node,
                             std::vector<nats::ConnInfo> clients,

@@ -66,7 +66,7 @@ base::Result<std::optional<ClientList>> extend_clients(ClientList known,
 ClientList settled_clients(const ClientList& clients,
                            base::WallTime listed,
                            const ClientList& closed) {
-  constexpr auto kTimeToSettle = std::chrono::seconds(3);  // a login times out after two
+  constexpr auto kTimeToSettle = std::chrono::seconds(3);  // auth times out after 2 s
   const std::set left(std::from_range, std::views::transform(closed, &nats::ConnInfo::cid));
   const auto is_settled = [&](const auto& client) {
     return listed - client.start >= kTimeToSettle;
