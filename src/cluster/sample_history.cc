@@ -55,11 +55,10 @@ bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
 
 std::optional<Clients> SampleHistory::reusable_clients(const nats::Varz& varz,
                                                        base::Time now) const {
-  constexpr std::int64_t kMaxAlwaysListed = 1000;
   constexpr auto kIntervalPerConnection = std::chrono::milliseconds(2);
   const auto connections = varz.connections.value_or(0);
   const auto fewest = std::min(connections, listed_.connections);
-  if (varz.server_id != listed_.server_id || fewest <= kMaxAlwaysListed ||
+  if (varz.server_id != listed_.server_id || fewest <= kMaxClientsAlwaysListed ||
       now - listed_.time >= kIntervalPerConnection * fewest)
     return std::nullopt;
   auto clients = listed_.clients;

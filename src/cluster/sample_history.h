@@ -4,12 +4,16 @@
 #include "cluster/account_names.h"
 #include "cluster/sample.h"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace cluster {
+
+// On a server with more clients, readers reuse an earlier list instead of fetching all of it.
+inline constexpr std::int64_t kMaxClientsAlwaysListed = 1000;
 
 // Keeps a node's earlier polls, so that conditions can look at changes over time. The data is
 // specific to one process, so it is cleared when the server ID changes or is missing.

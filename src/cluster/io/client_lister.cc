@@ -2,6 +2,7 @@
 #include "cluster/io/client_lister.h"
 
 #include "cluster/io/list_clients.h"
+#include "cluster/sample_history.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,7 +11,6 @@ namespace cluster {
 
 namespace {
 
-constexpr std::int64_t kMaxClientsAlwaysListed = 1000;
 constexpr base::nanoseconds kMaxAgeOfCounters = std::chrono::seconds(10);
 constexpr int kMaxDepartures = 64;  // after more, the whole list is fetched again
 
