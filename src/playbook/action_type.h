@@ -106,9 +106,6 @@ struct ActionType {
            effect == Effect::keeps_config;
   }
 
-  // Returns whether samples from before the step say nothing about the cluster's health after it.
-  bool outdates_samples() const { return needs_leases() && !changes_only_files(); }
-
   // Returns whether the action can change a host in ways that natsctl cannot track, for example by
   // running a user-supplied command.
   bool is_opaque() const {

@@ -185,7 +185,7 @@ Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::Cluste
         duration += drain_time(plan.policy.drain, method, clients);
     }
 
-    if (type.needs_leases()) stable_for = {};
+    if (outdates_samples(step)) stable_for = {};
     if (step.gate && step.gate->stable_for > stable_for)
       duration += step.gate->stable_for - std::exchange(stable_for, step.gate->stable_for);
     result.durations[step.id] = duration;

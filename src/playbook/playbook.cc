@@ -30,6 +30,14 @@ bool is_access_only(const Step& step) {
   return step.args.contains(kOnlyFor);
 }
 
+bool outdates_samples(const Step& step) {
+  // Most servers need no provision of their own, which must not prolong their gates. Neither must
+  // one on which no application depends.
+  if (step.is_provision() && step.is_of_member()) return false;
+  if (step.provides() && is_access_only(step)) return false;
+  return step.type().needs_leases() && !step.type().changes_only_files();
+}
+
 bool has_effect(const Steps& steps, Effect effect) {
   return std::any_of(steps.list.begin(), steps.list.end(), [&](const Step& step) {
     return step.type().effect == effect;

@@ -49,6 +49,9 @@ inline constexpr const char* kSystemAccount = "system-account";
 bool is_access_only(const Step& step);
 void make_access_only(Step& step);
 
+// Returns whether the gates after the step must observe their stable period anew.
+bool outdates_samples(const Step& step);
+
 // A playbook keyword, with its description for the documentation, schema and runbook.
 struct Word {
   std::string name;

@@ -499,11 +499,7 @@ StepResult StepRunner::apply_and_wait(const playbook::Step& step, const std::sto
   attempt_ = {};
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
-  // Most servers need no provision of their own, which must not prolong their gates. Neither must one
-  // on which no application depends.
-  if (step.type().outdates_samples() && !(step.is_provision() && step.is_of_member()) &&
-      !(step.provides() && playbook::is_access_only(step)))
-    last_change_ = context_.clock.now();
+  if (playbook::outdates_samples(step)) last_change_ = context_.clock.now();
   if (!applied) platform::invalidate_cached_facts();
   if (applied) applied = wait_at_own_gate(step, stop);
   if (!applied) TRY(check_started_server(step, applied.failure()));
