@@ -8,7 +8,7 @@ namespace clients {
 namespace {
 
 constexpr auto kMinMessageInterval = std::chrono::milliseconds(1);
-constexpr auto kMaxMessageInterval = std::chrono::milliseconds(100);
+constexpr auto kMaxMessageInterval = std::chrono::seconds(1);
 
 base::nanoseconds mean_interval(const nats::ConnInfo& client, std::int64_t messages) {
   return messages < 2 ? base::nanoseconds::max() : (client.last_activity - client.start) / messages;
@@ -33,6 +33,18 @@ base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanosecond
   return (interval + best - idle % interval) % interval;
 }
 
+bool has_fallen_silent(base::nanoseconds interval, base::nanoseconds idle) {
+  return idle >= 2 * interval;
+}
+
+bool is_between_messages(base::nanoseconds interval,
+                         base::nanoseconds idle,
+                         base::nanoseconds latency) {
+  const auto latest = interval * 3 / 4 - latency;
+  if (latest <= kHandlingTime || has_fallen_silent(interval, idle)) return true;
+  return idle >= kHandlingTime && idle <= latest;
+}
+
 bool is_busy(const nats::ConnInfo& client) {
   // The first few messages of a connection say nothing about its rate.
   constexpr std::int64_t kMinMessages = 10;
@@ -42,7 +54,7 @@ bool is_busy(const nats::ConnInfo& client) {
 
 bool is_busy_tls_subscriber(const nats::ConnInfo& client) {
   return !client.tls_version.empty() &&
-         mean_interval(client, client.out_msgs) <= kMaxMessageInterval;
+         mean_interval(client, client.out_msgs) <= kMaxPredictedInterval;
 }
 
 }  // namespace clients

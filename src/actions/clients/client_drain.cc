@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/clients/client_drain.h"
 
+#include "actions/clients/disconnect_timer.h"
 #include "actions/clients/reconnects.h"
 #include "actions/common/query_servers.h"
 #include "base/text.h"
@@ -62,6 +63,7 @@ constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  //
 constexpr int kGrowthByRate = 8;  // from one batch to the next
 // The largest batch in which each disconnect waits for a pause in the client's traffic.
 constexpr std::size_t kMaxTimedBatch = 50;
+constexpr base::nanoseconds kPatiencePerBatch = std::chrono::milliseconds(500);
 constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
 // The grace period ends when no client has reacted to its notification for this long.
 constexpr base::nanoseconds kReactionTime = std::chrono::seconds(1);
@@ -97,32 +99,6 @@ bool must_be_moved(const nats::ConnInfo& client) {
 // Returns whether the client has to authenticate but monitoring cannot show its progress.
 bool has_unobservable_auth(const nats::ConnInfo& client) {
   return !client.authorized_user.empty() && !clients::is_auth_observable(client);
-}
-
-// Waits until a request sent now would reach the server at the start of a pause in the client's
-// traffic. Server timestamps are only compared with each other, so clock skew does not matter.
-Result<void> wait_for_pause(const Context& context,
-                            const std::function<Result<base::Json>(const base::Json&)>& fetch_connz,
-                            const nats::ConnInfo& client) {
-  constexpr int kMaxAttempts = 3;
-  const auto interval = clients::message_interval(client);
-  for (int attempt = 1; interval; ++attempt) {
-    const auto requested = context.clock.now();
-    const auto response = fetch_connz(base::Json::object({{"cid", client.cid}}));
-    if (!response) break;
-    const auto connz = nats::Connz::from_json(*response);
-    if (!connz || connz->connections.empty()) break;
-
-    const auto idle = connz->now - connz->connections.front().last_activity;
-    const auto round_trip = context.clock.now() - requested;
-    if (round_trip > *interval) break;  // the server is too far away
-    // While the server is busy, its timing is irregular and a reconnect is slow.
-    const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
-    if (is_irregular && attempt < kMaxAttempts) continue;
-    if (idle >= 2 * *interval) break;  // the client is already idle
-    return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
-  }
-  return {};
 }
 
 // Returns whether a pull consumer will be offline while the node is in lame duck mode.
@@ -501,8 +477,13 @@ Result<void> disconnect(const Context& context,
   };
 
   const bool is_timed = clients.size() <= kMaxTimedBatch;
+  // In lame duck mode, the server's streams are offline, and a large cluster must keep its rate.
+  const bool has_time =
+      mode == ServerMode::normal &&
+      !playbook::has_many_clients(cluster::total_clients(context.poller.cached()));
+  DisconnectTimer timer(context, fetch_connz, has_time ? kPatiencePerBatch : base::nanoseconds());
   for (const auto& client : clients) {
-    if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
+    if (is_timed) TRY(timer.wait_for_gap(client));
     const bool is_awaited = mode == ServerMode::normal && &client == &clients.back();
     const auto interval =
         is_timed && clients::is_busy_tls_subscriber(client)

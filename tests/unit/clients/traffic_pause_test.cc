@@ -16,6 +16,21 @@ TEST_SUITE("clients: pauses in traffic") {
     }
   }
 
+  TEST_CASE("a slow client is not disconnected while it handles a message, or when one is due") {
+    // A message every 200 ms, whose acks and pull requests make the mean interval shorter.
+    const auto is_safe = [](auto idle) { return clients::is_between_messages(182ms, idle, 2ms); };
+    CHECK_FALSE(is_safe(1ms));
+    CHECK(is_safe(20ms));
+    CHECK(is_safe(120ms));
+    CHECK_FALSE(is_safe(170ms));
+    CHECK_FALSE(is_safe(196ms));
+  }
+
+  TEST_CASE("nothing waits for a client that has fallen silent, or for a distant server") {
+    CHECK(clients::is_between_messages(200ms, 400ms, 2ms));
+    CHECK(clients::is_between_messages(200ms, 190ms, 150ms));
+  }
+
   TEST_CASE("a disconnect is delayed only for clients whose traffic has frequent pauses") {
     const auto interval_of = [](int sent, int received) {
       return clients::message_interval(
@@ -24,7 +39,8 @@ TEST_SUITE("clients: pauses in traffic") {
     CHECK(interval_of(0, 2000) == 5ms);
     CHECK(interval_of(200, 200) == 50ms);
     CHECK_FALSE(interval_of(0, 0));
-    CHECK_FALSE(interval_of(10, 0));
+    CHECK(interval_of(55, 50) == 10000000000ns / 55);
+    CHECK_FALSE(interval_of(9, 0));
     CHECK_FALSE(interval_of(0, 1000000));
   }
 
