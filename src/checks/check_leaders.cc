@@ -19,10 +19,10 @@ const findings::Kind kLeadersNotMoved(
          "transferred when the server enters lame duck mode, which takes longer."});
 
 // One replicated stream of each account, by JetStream domain; nullptr if only a consumer is seen.
-using Accounts = std::map<std::string, const cluster::RaftGroupView*>;
+using GroupByAccount = std::map<std::string, const cluster::RaftGroupView*>;
 
-std::map<std::string, Accounts> movable_by_domain(const cluster::RaftGroups& groups) {
-  std::map<std::string, Accounts> domains;
+std::map<std::string, GroupByAccount> movable_by_domain(const cluster::RaftGroups& groups) {
+  std::map<std::string, GroupByAccount> domains;
   for (const auto& [key, group] : groups) {
     if (group.expected_replicas() < 2) continue;
     auto& stream = domains[group.domain][group.account];

@@ -17,14 +17,14 @@ const findings::Kind kStreamLost(
 
 namespace {
 
-using Streams = std::map<std::string, std::set<std::string>>;  // with their consumers
+using ConsumersByStream = std::map<std::string, std::set<std::string>>;
 
 // Returns what the servers run, for each account that `api` may reach. If the account of its user
 // is unknown, returns the streams of all accounts under an empty name.
-std::map<std::string, Streams> streams_by_account(const Snapshot& now,
-                                                  const std::string& domain,
-                                                  const JetStreamApi& api) {
-  std::map<std::string, Streams> accounts;
+std::map<std::string, ConsumersByStream> streams_by_account(const Snapshot& now,
+                                                            const std::string& domain,
+                                                            const JetStreamApi& api) {
+  std::map<std::string, ConsumersByStream> accounts;
   auto unlisted = api.accounts_with_credentials();
   const bool selects_account = api.has_every_account() || !unlisted.empty();
   for (const auto& [node, sample] : now.nodes) {
@@ -44,7 +44,7 @@ std::map<std::string, Streams> streams_by_account(const Snapshot& now,
     accounts.try_emplace(id);
   if (selects_account || accounts.size() == 1) return accounts;
 
-  Streams all;
+  ConsumersByStream all;
   for (auto& [account, streams] : accounts) {
     for (auto& [stream, consumers] : streams)
       all[stream].merge(consumers);
@@ -62,7 +62,7 @@ std::uint64_t count_assigned_consumers(const base::Json& account_info) {
 
 base::Result<OrphanedStreams> compare_account(JetStreamApi& api,
                                               const std::string& account,
-                                              const Streams& running,
+                                              const ConsumersByStream& running,
                                               Orphans scope) {
   const auto prefix = account.empty() ? "" : account + "/";
   const auto assigned = TRY(api.stream_names(account));

@@ -20,13 +20,13 @@ using base::Result;
 
 constexpr int kMaxLinks = 8;  // max number of symbolic links to follow, to detect cycles
 
-struct MountedFile {
+struct FileOnHost {
   plan::fs::path path = {};  // on the host; empty unless the file is in a bind mount or volume
   bool is_read_only = false;
 };
 
-MountedFile find_mounted(const Container& container, const plan::fs::path& file) {
-  MountedFile found;
+FileOnHost find_mounted(const Container& container, const plan::fs::path& file) {
+  FileOnHost found;
   std::size_t longest = 0;  // the innermost mount hides the others
   for (const auto& mount : container.response["Mounts"].items()) {
     const plan::fs::path destination = mount["Destination"].text();
