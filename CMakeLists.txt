@@ -114,6 +114,12 @@ set(STANDARD_HEADERS
   <string_view> <thread> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 if(CMAKE_BUILD_TYPE STREQUAL Dev)
   list(APPEND STANDARD_HEADERS <cmake/dev_templates.h>)
+  add_library(dev_templates OBJECT cmake/dev_templates.cc)
+  target_include_directories(dev_templates PRIVATE ${CMAKE_SOURCE_DIR})
+  target_compile_options(dev_templates PRIVATE -O2)
+  # The linker keeps the first copy of a template, and link options precede a program's own objects.
+  target_link_options(project_settings INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:dev_templates>>)
+  add_dependencies(project_settings dev_templates)
 endif()
 
 # precompiled(<library> <releases> headers...): a precompiled header for REUSE_FROM. The compiler cache hashes only the .sum file,
@@ -182,7 +188,6 @@ endif()
 add_subdirectory(src/base)
 add_subdirectory(src/nats)
 if(CMAKE_BUILD_TYPE STREQUAL Dev)  # tests spend most of their time here, on JSON
-  target_sources(base PRIVATE cmake/dev_templates.cc)
   target_compile_options(base PRIVATE -O1)
   target_compile_options(nats PRIVATE -O1)
   set_source_files_properties(src/base/log.cc src/base/process.cc TARGET_DIRECTORY base PROPERTIES COMPILE_OPTIONS -O0)
