@@ -51,7 +51,7 @@ void read_leaf_users(const ConfigField& field, LeafSettings& leaf, ConfigReport&
 }
 
 // Numbers are seconds; strings are durations.
-void read_timeout(const ConfigField& field, LeafSettings& leaf, ConfigReport& report) {
+void read_leaf_auth_timeout(const ConfigField& field, LeafSettings& leaf, ConfigReport& report) {
   const ConfigValue& value = field.value;
   const auto duration = base::parse_duration(value.as_text());
   if (value.is(Kind::integer) && value.as_integer() >= 0 && value.as_integer() < 1'000'000) {
@@ -86,7 +86,7 @@ void read_leaf_authorization(const ConfigField& block, LeafSettings& leaf, Confi
       if (!nats::is_nkey(single.name, nats::NkeyKind::user))
         report.error(field.value, "Not a valid public nkey for leafnode authorization");
     } else if (key == "timeout") {
-      read_timeout(field, leaf, report);
+      read_leaf_auth_timeout(field, leaf, report);
     } else if (key == "users") {
       read_leaf_users(field, leaf, report);
     } else if (key == "account") {
@@ -126,7 +126,7 @@ void read_listener_tls(const ConfigField& field, LeafSettings& leaf, ConfigRepor
   leaf.handshake_first = tls.handshake_first;
 }
 
-void read_min_version(const ConfigField& field, LeafSettings& leaf, ConfigReport& report) {
+void read_min_leaf_version(const ConfigField& field, LeafSettings& leaf, ConfigReport& report) {
   const auto value = report.text(field);
   if (!value) return;
   const auto version = nats::Version::parse(*value);
@@ -178,7 +178,7 @@ void apply_leafnodes(const ConfigField& block, Options& options, ConfigReport& r
     } else if (key == "tls") {
       read_listener_tls(field, leaf, report);
     } else if (key == "min_version" || key == "minimum_version") {
-      read_min_version(field, leaf, report);
+      read_min_leaf_version(field, leaf, report);
     } else if (key == "compression") {
       leaf.compression = {.mode = std::string(kS2Auto)};
       read_compression(field, leaf.compression, report);
