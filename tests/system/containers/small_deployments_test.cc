@@ -222,6 +222,7 @@ done)",
     upgrade(cluster.natsctl);
     for (const std::string name : {"a", "b"}) {
       CAPTURE(name);
+      INFO(cluster.hosts.on("h1", "journalctl --no-pager -o short-precise -n 80"));
       CHECK(cluster.image_now(name).find(image_of(new_server())) != std::string::npos);
       CHECK(cluster.hosts.on("h1", "systemctl is-active " + name) == "active\n");
       // The unit still owns the container: a crash and a manual restart start the new release.
