@@ -469,7 +469,8 @@ Result<void> disconnect(const Context& context,
                         const std::vector<nats::ConnInfo>& clients,
                         ServerMode mode) {
   auto* system = TRY(context.system());
-  const auto id = TRY(find_server_id(context.poller.cached(), node));
+  const auto now = context.poller.cached();
+  const auto id = TRY(find_server_id(now, node));
   const auto fetch_connz = [&](const base::Json& options) {
     return mode == ServerMode::normal
                ? system->request_server(id, "CONNZ", options)
@@ -479,8 +480,7 @@ Result<void> disconnect(const Context& context,
   const bool is_timed = clients.size() <= kMaxTimedBatch;
   // In lame duck mode, the server's streams are offline, and a large cluster must keep its rate.
   const bool has_time =
-      mode == ServerMode::normal &&
-      !playbook::has_many_clients(cluster::total_clients(context.poller.cached()));
+      mode == ServerMode::normal && !playbook::has_many_clients(cluster::total_clients(now));
   DisconnectTimer timer(context, fetch_connz, has_time ? kPatiencePerBatch : base::nanoseconds());
   for (const auto& client : clients) {
     if (is_timed) TRY(timer.wait_for_gap(client));
