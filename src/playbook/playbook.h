@@ -49,7 +49,7 @@ inline constexpr const char* kSystemAccount = "system-account";
 bool is_access_only(const Step& step);
 void make_access_only(Step& step);
 
-// Returns whether the gates after the step must observe their stable period anew.
+// Returns whether the step resets the time for which later gates count the cluster as stable.
 bool outdates_samples(const Step& step);
 
 // A playbook keyword, with its description for the documentation, schema and runbook.
